@@ -11,7 +11,6 @@
 
 - name: Hand over
   hosts: "{{ (hostvars | default({})).get('localhost', {}).get('timelock_order', ['atlasdb_services']) }}"
-  # With "is defined", ansible-playbook itself loads its tests, once, and not the process of every task.
   serial: "{{ hostvars['localhost'].timelock_sizes | default([1]) if hostvars is defined else [1] }}"
   gather_facts: false
   # Whatever ansible.cfg says: a service that is down is neither left alone because of an error, nor run ahead of.
@@ -28,6 +27,7 @@
       ansible.builtin.include_role:
         name: atlasdb.timelock.timelock
         tasks_from: "{{ 'side_by_side' if hostvars['localhost'].timelock_at_once > 1 else 'handover' }}.yml"
+        rolespec_validate: false
       when: not ansible_check_mode
 
 - name: Verdict
@@ -44,3 +44,4 @@
       ansible.builtin.import_role:
         name: atlasdb.timelock.timelock
         tasks_from: verdict.yml
+        rolespec_validate: false

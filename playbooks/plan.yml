@@ -20,6 +20,7 @@
       ansible.builtin.import_role:
         name: atlasdb.timelock.timelock
         tasks_from: look.yml
+        rolespec_validate: false
 
 # With localhost, so that an inventory without services is refused and not skipped; a play on localhost alone vanishes
 # under --limit.
@@ -37,8 +38,10 @@
       ansible.builtin.import_role:
         name: atlasdb.timelock.timelock
         tasks_from: first_plan.yml
+        rolespec_validate: false
 
     - name: Show the plan, and refuse what must not be done
       ansible.builtin.import_role:
         name: atlasdb.timelock.timelock
         tasks_from: show_plan.yml
+        rolespec_validate: false

@@ -28,6 +28,7 @@
       ansible.builtin.include_role:
         name: atlasdb.timelock.timelock
         tasks_from: "{{ 'side_by_side' if hostvars['localhost'].timelock_at_once > 1 else 'handover' }}.yml"
+        rolespec_validate: false
       when: not ansible_check_mode
 
 - name: Verdict
@@ -44,3 +45,4 @@
       ansible.builtin.import_role:
         name: atlasdb.timelock.timelock
         tasks_from: verdict.yml
+        rolespec_validate: false

@@ -20,6 +20,7 @@
       ansible.builtin.import_role:
         name: atlasdb.timelock.timelock
         tasks_from: look.yml
+        rolespec_validate: false
 
 - name: (Status) Say where every service is
   hosts: atlasdb_services:localhost
@@ -35,6 +36,7 @@
       ansible.builtin.import_role:
         name: atlasdb.timelock.timelock
         tasks_from: first_plan.yml
+        rolespec_validate: false
       vars:
         timelock_plan_asks: "{{ timelock_fresh }}"
         timelock_plan_history: "{{ timelock_history_hours }}"
@@ -43,3 +45,4 @@
       ansible.builtin.import_role:
         name: atlasdb.timelock.timelock
         tasks_from: status.yml
+        rolespec_validate: false

@@ -17,8 +17,11 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.client
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.node_action import NodeAction, went_wrong
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.options import refuse_options
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.preload import preload
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.rendering import Rendering
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.task_files import refuse_task_files
+
+preload(["filter.fleet"])
 
 
 def _absolute_files(timelock: dict | None) -> list:

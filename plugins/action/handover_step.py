@@ -10,9 +10,12 @@ import traceback
 from typing import Any
 
 from ansible.plugins.action import ActionBase
-from ansible_collections.atlasdb.timelock.plugins.module_utils.journal import EFFECTS
+from ansible_collections.atlasdb.timelock.plugins.module_utils.journal import EFFECTS, LOOKS
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.handover_step import ARGUMENT_SPEC, STEPS
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.node_action import COLLECTION
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.preload import preload
+
+preload(f"action.{module}" for module in (*EFFECTS, *LOOKS, "handover_check"))
 
 
 class _Failed(Exception):
@@ -64,7 +67,7 @@ class ActionModule(ActionBase):
         An error, such as a driver's, is one of which nobody knows what it came after. It fails the step like a refusal,
         with what was seen before.
         """
-        task = self._task.copy()
+        task = self._task.copy(exclude_tasks=True)
         task.action = f"{COLLECTION}.{module}"
         task.args = {name: value for name, value in arguments.items() if value is not None}
         action = self._shared_loader_obj.action_loader.get(

@@ -25,6 +25,9 @@ from ansible_collections.atlasdb.timelock.plugins.callback.progress import Callb
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.verdict import FAILED, outcome, voice_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.printable import printable
 from ansible_collections.atlasdb.timelock.plugins.modules.service_play import ARGUMENT_SPEC
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.preload import preload
+
+preload(["action.handover_step"])
 
 _AS_AROUND = ("gather_facts", "strategy", "any_errors_fatal", "timeout", "debugger", "tags")
 """What the play of a service has from the play in which it is begun, besides the variables."""
@@ -72,7 +75,7 @@ class ActionModule(ActionBase):
         around = self._task.get_play()
         manager = around.get_variable_manager()
         inventory = manager._inventory
-        role = {"name": "atlasdb.timelock.timelock", "tasks_from": "handover.yml"}
+        role = {"name": "atlasdb.timelock.timelock", "tasks_from": "handover.yml", "rolespec_validate": False}
         told = {
             **{key: getattr(around, key) for key in _AS_AROUND},
             "name": plan["service"],

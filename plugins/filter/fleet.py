@@ -18,6 +18,8 @@ from ansible.errors import AnsibleError, AnsibleFilterError
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.parsing.yaml.dumper import AnsibleDumper
 from ansible_collections.atlasdb.timelock.plugins.module_utils import journal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.cluster_sessions import HOSTS
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import step_arguments
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.handover_report import earlier_reports
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import (
     document,
@@ -269,6 +271,18 @@ def _host_look(item, variables):
     return {"host": host, "address": variables.get("ansible_host", host), "failed": why, **seen}
 
 
+def known_so_far(settings: Mapping, hostvars: Mapping) -> dict:
+    """A service's settings, and what its preparation has found out until now."""
+    return step_arguments.known_so_far(settings, [hostvars[node] for node in settings["nodes"]])
+
+
+def node_results(settings: Mapping, hostvars: Mapping) -> dict:
+    """What came of the tasks on each node of a service, and of their looks at the hosts of its store."""
+    nodes = [hostvars[node] for node in settings["nodes"]]
+    looks = [node.get("timelock_host_looks", {}) for node in nodes] if settings["view"]["kind"] == HOSTS else []
+    return {**step_arguments.node_results(settings, nodes), "host_looks": host_looks(looks, hostvars)}
+
+
 def service_waves(services, per_wave, side_by_side=1, forks=None):
     """The order of the hosts and the sizes of the batches, in whole services."""
     try:
@@ -345,6 +359,8 @@ class FilterModule:
             "fleet_nodes": fleet_nodes,
             "fleet_stores": fleet_stores,
             "host_looks": host_looks,
+            "known_so_far": known_so_far,
+            "node_results": node_results,
             "service_waves": service_waves,
             "expected_times": expected_times,
             "failed_services": failed_services,

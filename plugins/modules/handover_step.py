@@ -70,9 +70,7 @@ options:
       - leave
     required: true
   known:
-    description:
-      - What is known of the service, as C(timelock_known) of the role; C(timelock_planned) for V(lock) and V(prepare),
-        which come before that, and C(timelock_given_up) for V(put_back) and V(leave).
+    description: What is known of the service, from P(atlasdb.timelock.known_so_far#filter).
     type: dict
     required: true
   host_looks:
@@ -155,7 +153,7 @@ EXAMPLES = r"""
   atlasdb.timelock.handover_step:
     step: read
     known: "{{ timelock_known }}"
-    stopped: "{{ timelock_stopped }}"
+    stopped: "{{ timelock_results.stopped }}"
   register: timelock_bound
 """
 

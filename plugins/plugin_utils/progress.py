@@ -34,7 +34,7 @@ WAITS = {
 seconds at most: the sum of numbers and of variables, or nothing where it cannot be told. A store is asked several
 things, and each of them again."""
 
-QUIET = ("TimeLock to be asked by nobody else", ("timelock_quiet_wait", "timelock_timeout"))
+QUIET = ("TimeLock to be asked by nobody else", ("timelock_known.quiet_wait", "timelock_timeout"))
 MOVING = (
     "a node to take timestamps from TimeLock", (ARGUMENT_SPEC["moved_seconds"]["default"], "timelock_timeout")
 )  # fmt: skip

@@ -67,7 +67,7 @@ def write_down(do: Do, known: dict, state: str = "noted", **more: Any) -> dict:
 
 def of_run(known: dict) -> dict:
     """What names the run and its lock, to whatever wants to know whose an effect or a proof is."""
-    return {key: known[key] for key in ("service", "run_id", "epoch") if key in known}
+    return {key: known[key] for key in ("service", "run_id", "epoch")}
 
 
 def down_for(known: dict) -> float:

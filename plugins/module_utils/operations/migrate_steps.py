@@ -41,7 +41,7 @@ def prepare(do: Do, given: dict, seen: dict) -> None:
         "own_migration": plan["own_begun"],
         **{key: plan[key] for key in _INTENT},
     }
-    seen["document"] = write_down(do, known, epoch=taken["epoch"], changes=intent)["document"]
+    seen["document"] = write_down(do, known, changes=intent)["document"]
     if plan["highest_issued"] is None:
         fresh = ask_timelock(do, known, known["left_namespace"])
         do("handover_check", that=["timelock_above"], plan=plan, fresh_timestamp=str(fresh["fresh_timestamp"]))

@@ -6,6 +6,7 @@
   ansible.builtin.import_role:
     name: atlasdb.timelock.atlasdb
     tasks_from: before_stop.yml
+    rolespec_validate: false
 
 # Ansible drops a host that does not answer there from the play, and nobody is left to put the others back for it.
 - name: Refuse to hold a node while another one of its service is lost
@@ -13,3 +14,5 @@
     that: nodes
     nodes: "{{ timelock_lost_nodes }}"
     results: "{{ [{}] * timelock_lost_nodes | length }}"
+  vars:
+    timelock_lost_nodes: "{{ timelock_settings.nodes | difference(ansible_play_hosts) }}"

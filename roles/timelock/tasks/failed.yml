@@ -4,7 +4,7 @@
 ---
 - name: Let the later waves know
   ansible.builtin.set_fact:
-    "timelock_failed_{{ timelock_first_plan.services[atlasdb_service_name].number }}": true
+    "timelock_failed_{{ timelock_planned.number }}": true
   delegate_to: localhost
   delegate_facts: true
 
@@ -21,6 +21,10 @@
     timelock_said: >-
       {{ 'what it says is hidden (no_log)' if ansible_failed_task.no_log | default(false)
          else ansible_failed_result.msg | default('no reason given') }}
+    timelock_actions_of_node:
+      - atlasdb.timelock.client_config
+      - atlasdb.timelock.node_offline
+      - atlasdb.timelock.node_online
     # What a node says of itself does not name it: its unit may be called the same everywhere.
     timelock_where: >-
       {{ inventory_hostname ~ ': '

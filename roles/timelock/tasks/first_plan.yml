@@ -5,11 +5,8 @@
 - name: Look at the hosts of key-value services that do not tell who is connected
   ansible.builtin.import_tasks: look_at_store_hosts.yml
   vars:
-    timelock_store_hosts: "{{ groups['cassandra_nodes'] | default([]) }}"
-    timelock_store_ports: []
-    timelock_store_addresses: []
+    timelock_store_look: {hosts: "{{ groups['cassandra_nodes'] | default([]) }}", ports: [], addresses: [], known: []}
     timelock_store_wait: 0
-    timelock_other_clients: []
   run_once: true
 
 - name: Plan the whole fleet, unless there is what no plan can begin with

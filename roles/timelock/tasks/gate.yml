@@ -2,25 +2,31 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Each of these holds for the whole of the wave. As a variable of the role, every task that needs it would work it out
-# again, in a process of its own.
+# These hold for the whole wave. As variables of the role, every task would work them out again.
 - name: Count the services before this wave that did not end migrated, and keep what every step asks for
   ansible.builtin.set_fact:
     timelock_todo: >-
-      {{ timelock_first_plan.services[atlasdb_service_name].todo
+      {{ timelock_planned.todo
          if hostvars['localhost']
             | atlasdb.timelock.failed_services(timelock_first_plan.services, timelock_dropped) | length
             <= timelock_max_failed_services | int
          else 'left' }}
-    timelock_steps: "{{ timelock_way | atlasdb.timelock.handover_steps }}"
+    timelock_steps: >-
+      {{ ('automated'
+          if timelock_direction == 'migrate' and timelock_migration == 'automated' and not timelock_repair | bool
+          else timelock_direction) | atlasdb.timelock.handover_steps }}
+    timelock_settings: "{{ timelock_settings }}"
+    timelock_coordinator: "{{ timelock_planned.coordinator }}"
+    timelock_is_coordinator: "{{ inventory_hostname == timelock_planned.coordinator }}"
+    # In a wave of one service, Ansible need not start a process for each other node to skip the coordinator's steps.
+    timelock_asks_one: >-
+      {{ ansible_play_batch | first == timelock_planned.coordinator
+         and ansible_play_batch | difference(timelock_planned.nodes) | length == 0 }}
     timelock_run_id: "{{ timelock_run_id }}"
-    timelock_service_nodes: "{{ timelock_service_nodes }}"
-    timelock_coordinator: "{{ timelock_coordinator }}"
-    timelock_is_coordinator: "{{ timelock_is_coordinator }}"
-    timelock_asks_one: "{{ timelock_asks_one }}"
-    timelock_view: "{{ timelock_view }}"
+    timelock_playbook: "{{ timelock_playbook }}"
     timelock_urls: "{{ timelock_urls }}"
-    timelock_connection: "{{ timelock_connection }}"
     timelock_report_dir: "{{ timelock_reports }}"
   vars:
-    timelock_dropped: "{{ ansible_play_hosts_all | difference(ansible_play_hosts) }}"
+    timelock_dropped: >-
+      {{ [] if ansible_play_hosts | length == ansible_play_hosts_all | length
+         else ansible_play_hosts_all | difference(ansible_play_hosts) }}

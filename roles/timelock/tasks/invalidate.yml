@@ -4,14 +4,14 @@
 ---
 - name: Take the proofs again where they are no longer young, and look at the hosts of the store
   ansible.builtin.include_tasks: look_again.yml
-  when: timelock_view.kind == 'hosts' or not timelock_voice.timelock_forwarded.young
+  when: timelock_settings.view.kind == 'hosts' or not timelock_of_coordinator.timelock_forwarded.young
 
 - name: "{{ timelock_title }}"
   atlasdb.timelock.handover_step:
     step: invalidate
     known: "{{ timelock_known }}"
-    stopped: "{{ timelock_stopped }}"
-    host_looks: "{{ timelock_looks_of_service }}"
+    stopped: "{{ timelock_results.stopped }}"
+    host_looks: "{{ timelock_results.host_looks }}"
     read: "{{ timelock_bound }}"
     forwarded: "{{ timelock_forwarded }}"
   delegate_to: "{{ timelock_delegate }}"

@@ -6,6 +6,7 @@
   ansible.builtin.import_role:
     name: atlasdb.timelock.atlasdb
     tasks_from: look.yml
+    rolespec_validate: false
   vars:
     atlasdb_timelock_block: "{{ timelock_client_block }}"
     atlasdb_reverse: "{{ timelock_reversing }}"

@@ -5,7 +5,7 @@
 # An import that is skipped would take the place of the proofs that there are.
 - name: Take the proofs again where they are no longer young
   ansible.builtin.include_tasks: stop.yml
-  when: not timelock_voice.timelock_forwarded.young
+  when: not timelock_of_coordinator.timelock_forwarded.young
 
 - name: Look at the hosts of the store
   ansible.builtin.import_tasks: look_at_own_store_hosts.yml

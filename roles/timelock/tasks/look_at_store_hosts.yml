@@ -5,11 +5,11 @@
 # A host that does not answer is no reason to lose the node that asks: what was not looked at is told, and counts.
 - name: Look at who is connected, on the hosts of the key-value service
   atlasdb.timelock.kvs_sockets_info:
-    ports: "{{ timelock_store_ports }}"
-    addresses: "{{ timelock_store_addresses }}"
-    known: "{{ timelock_other_clients }}"
+    ports: "{{ timelock_store_look.ports }}"
+    addresses: "{{ timelock_store_look.addresses }}"
+    known: "{{ timelock_store_look.known }}"
     wait: "{{ timelock_store_wait }}"
-  loop: "{{ timelock_store_hosts }}"
+  loop: "{{ timelock_store_look.hosts }}"
   delegate_to: "{{ item }}"
   become: false
   register: timelock_host_looks

@@ -5,7 +5,7 @@
 - name: Refuse unless every node is held, and gone
   atlasdb.timelock.handover_check:
     that: nodes
-    nodes: "{{ timelock_nodes_to_stop }}"
-    results: "{{ timelock_nodes_to_stop | map('extract', hostvars) | map(attribute='atlasdb_offline', default={}) }}"
+    nodes: "{{ timelock_known.plan.nodes_to_stop }}"
+    results: "{{ timelock_results.stopped }}"
   register: timelock_gone
   when: timelock_is_coordinator

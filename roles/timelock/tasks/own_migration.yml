@@ -12,14 +12,14 @@
 
 - name: Take them again where they are not, and look at the hosts of the store
   ansible.builtin.include_tasks: look_again.yml
-  when: timelock_view.kind == 'hosts' or not timelock_voice.timelock_forwarded.young
+  when: timelock_settings.view.kind == 'hosts' or not timelock_of_coordinator.timelock_forwarded.young
 
 - name: Write down that a client may invalidate the store from now on, where we could
   atlasdb.timelock.handover_step:
     step: let_migrate
     known: "{{ timelock_known }}"
-    stopped: "{{ timelock_stopped }}"
-    host_looks: "{{ timelock_looks_of_service }}"
+    stopped: "{{ timelock_results.stopped }}"
+    host_looks: "{{ timelock_results.host_looks }}"
     read: "{{ timelock_bound }}"
   delegate_to: "{{ timelock_delegate }}"
   become: false
@@ -28,7 +28,19 @@
 
 - name: See what its log tells of earlier starts
   ansible.builtin.command:
-    argv: "{{ timelock_look_at_log }}"
+    # The number of a line tells one that is said again from one that was there before.
+    argv: &look_at_log
+      - grep
+      - -n
+      - -F
+      - -e
+      - "[BACKUP]"
+      - -e
+      - Now fast forwarding the timestamp
+      - -e
+      - doesn't yet support automated migration
+      - --
+      - "{{ timelock_client_log }}"
   register: timelock_log_before
   ignore_unreachable: true
   changed_when: false
@@ -38,7 +50,7 @@
     - timelock_is_coordinator
     - timelock_client_log | length > 0
     # Else the start that counts was an earlier run's.
-    - timelock_service_plan.store == 'active'
+    - timelock_known.plan.store == 'active'
 
 - name: Restart one node
   ansible.builtin.import_tasks: restart.yml
@@ -60,7 +72,7 @@
 
 - name: Read what it says in its log
   ansible.builtin.command:
-    argv: "{{ timelock_look_at_log }}"
+    argv: *look_at_log
   register: timelock_own_log
   # A log that nobody could read tells of nothing, which is judged below.
   ignore_unreachable: true
@@ -73,7 +85,7 @@
 - name: Refuse to start the others unless it has migrated as we would have
   atlasdb.timelock.handover_check:
     that: migrated_itself
-    plan: "{{ timelock_service_plan }}"
+    plan: "{{ timelock_known.plan }}"
     store: "{{ timelock_serving_first.store }}"
     expected: "{{ timelock_bound.store }}"
     fresh_timestamp: "{{ timelock_serving_first.fresh_timestamp }}"

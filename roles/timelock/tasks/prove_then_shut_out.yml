@@ -13,23 +13,23 @@
 
 - name: Take them again where they are not
   ansible.builtin.include_tasks: stop_nodes.yml
-  when: not timelock_young
+  when: not timelock_of_coordinator.timelock_age.young | default(true)
 
 # An import that is skipped would take the place of the proofs that there are.
 - name: Refuse unless every node is held, and gone
   ansible.builtin.include_tasks: nodes_gone.yml
-  when: not timelock_young
+  when: not timelock_of_coordinator.timelock_age.young | default(true)
 
 - name: Shut out the old login, and end its sessions
   atlasdb.timelock.kvs_login:
-    kvs: "{{ timelock_kvs }}"
-    login: "{{ timelock_service_plan.fence.old }}"
+    kvs: "{{ timelock_known.kvs }}"
+    login: "{{ timelock_known.plan.fence.old }}"
     state: disabled
-    nodes: "{{ timelock_nodes_to_stop }}"
+    nodes: "{{ timelock_known.plan.nodes_to_stop }}"
     node_proofs: "{{ timelock_gone.proofs }}"
     max_proof_age: "{{ timelock_max_proof_age }}"
     run_id: "{{ timelock_run_id }}"
-    epoch: "{{ timelock_epoch }}"
+    epoch: "{{ timelock_known.epoch }}"
   delegate_to: "{{ timelock_delegate }}"
   become: false
   when: timelock_is_coordinator

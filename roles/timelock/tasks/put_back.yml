@@ -5,14 +5,14 @@
 - name: Choose the way, and raise the bound where an invalidation may still be under way
   atlasdb.timelock.handover_step:
     step: put_back
-    known: "{{ timelock_given_up }}"
+    known: "{{ timelock_known }}"
     failure: "{{ timelock_failure }}"
     lock: "{{ timelock_lock | default({}) }}"
     read: "{{ timelock_bound | default({}) }}"
     forwarded: "{{ timelock_forwarded | default({}) }}"
     invalidated: "{{ timelock_invalidated | default({}) }}"
-    stopped: "{{ timelock_offline }}"
-    started: "{{ timelock_starts }}"
+    stopped: "{{ timelock_results.all.stopped }}"
+    started: "{{ timelock_results.all.started }}"
   delegate_to: "{{ timelock_delegate }}"
   become: false
   register: timelock_chosen
@@ -20,11 +20,11 @@
 
 - name: Let the old login in again
   atlasdb.timelock.kvs_login:
-    kvs: "{{ timelock_kvs }}"
-    login: "{{ timelock_service_plan.fence.old }}"
+    kvs: "{{ timelock_known.kvs }}"
+    login: "{{ timelock_known.plan.fence.old }}"
     state: enabled
     run_id: "{{ timelock_run_id }}"
-    epoch: "{{ timelock_epoch }}"
+    epoch: "{{ timelock_known.epoch }}"
   delegate_to: "{{ timelock_delegate }}"
   become: false
   register: timelock_let_in
@@ -32,33 +32,35 @@
   when:
     - timelock_is_coordinator
     - timelock_chosen.way == 'back'
-    - timelock_is_fenced
+    - timelock_known.fenced
 
 - name: Put the nodes back
   ansible.builtin.import_role:
     name: atlasdb.timelock.atlasdb
     tasks_from: put_back.yml
+    rolespec_validate: false
   vars:
     atlasdb_reverse: "{{ timelock_direction != 'migrate' }}"
-    atlasdb_run: "{{ timelock_run_of_service }}"
-    atlasdb_has_left: "{{ timelock_has_left }}"
+    atlasdb_run: "{{ timelock_known.run }}"
+    # Whether the run has begun to stop a node that ran, whatever came of that.
+    atlasdb_has_left: >-
+      {{ timelock_known.down_since is defined and not timelock_is_switched
+         and timelock_known.plan.up[inventory_hostname] is true }}
   when:
-    - inventory_hostname in timelock_voice.timelock_chosen.nodes
-    - timelock_voice.timelock_let_in is not failed
+    - inventory_hostname in timelock_of_coordinator.timelock_chosen.nodes
+    - timelock_of_coordinator.timelock_let_in is not failed
 
 - name: Say how the service was left, and write it down
   atlasdb.timelock.handover_step:
     step: leave
-    known: "{{ timelock_given_up }}"
+    known: "{{ timelock_known }}"
     chosen: "{{ timelock_chosen }}"
     let_in: "{{ timelock_let_in }}"
-    stopped: "{{ timelock_offline }}"
-    configured: "{{ timelock_nodes_vars | map(attribute='atlasdb_configured', default={}) }}"
-    put_back: "{{ timelock_nodes_vars | map(attribute='atlasdb_put_back', default={}) }}"
-    started: "{{ timelock_starts }}"
+    stopped: "{{ timelock_results.all.stopped }}"
+    configured: "{{ timelock_results.all.configured }}"
+    put_back: "{{ timelock_results.all.put_back }}"
+    started: "{{ timelock_results.all.started }}"
   delegate_to: "{{ timelock_delegate }}"
   become: false
   register: timelock_left
   when: timelock_is_coordinator
-  vars:
-    timelock_nodes_vars: "{{ timelock_service_nodes | map('extract', hostvars) }}"

@@ -9,4 +9,4 @@
 # While the service can still be put back. Once a node is configured there is no hold left to prove again.
 - name: Do it again where the first node has stopped long ago
   ansible.builtin.include_tasks: stop_and_look.yml
-  when: not (timelock_voice.timelock_quiet | default({})).young | default(true)
+  when: not (timelock_of_coordinator.timelock_quiet | default({})).young | default(true)

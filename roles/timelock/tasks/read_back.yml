@@ -6,7 +6,7 @@
   atlasdb.timelock.handover_step:
     step: read_back
     known: "{{ timelock_known }}"
-    host_looks: "{{ timelock_looks_of_service }}"
+    host_looks: "{{ timelock_results.host_looks }}"
     read: "{{ timelock_bound }}"
   delegate_to: "{{ timelock_delegate }}"
   become: false

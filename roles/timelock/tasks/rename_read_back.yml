@@ -4,14 +4,14 @@
 ---
 - name: Look at the hosts of the store
   ansible.builtin.include_tasks: look_at_own_store_hosts.yml
-  when: timelock_view.kind == 'hosts'
+  when: timelock_settings.view.kind == 'hosts'
 
 - name: Refuse to start anything unless the new namespace is above the old one, which nobody uses
   atlasdb.timelock.handover_step:
     step: rename_read_back
     known: "{{ timelock_known }}"
-    stopped: "{{ timelock_stopped }}"
-    host_looks: "{{ timelock_looks_of_service }}"
+    stopped: "{{ timelock_results.stopped }}"
+    host_looks: "{{ timelock_results.host_looks }}"
     read: "{{ timelock_bound }}"
     forwarded: "{{ timelock_forwarded }}"
   delegate_to: "{{ timelock_delegate }}"

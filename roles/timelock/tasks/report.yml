@@ -6,7 +6,7 @@
   atlasdb.timelock.handover_step:
     step: report
     known: "{{ timelock_known }}"
-    started: "{{ timelock_online[1:] }}"
+    started: "{{ timelock_results.started_later }}"
     serving: "{{ timelock_serving_first }}"
   delegate_to: "{{ timelock_delegate }}"
   become: false

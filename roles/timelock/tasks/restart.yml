@@ -6,10 +6,13 @@
   ansible.builtin.import_role:
     name: atlasdb.timelock.atlasdb
     tasks_from: start.yml
-    # There is no specification of this file, and Ansible would look for one with the service down.
     rolespec_validate: false
   vars:
     atlasdb_timelock_block: "{{ timelock_client_block }}"
     atlasdb_is_switched: "{{ timelock_is_switched }}"
     atlasdb_run: "{{ timelock_run_of_service }}"
-    atlasdb_handover: "{{ timelock_handover }}"
+    # The proof that store and TimeLock were read back. Without it the node refuses to start.
+    atlasdb_handover: >-
+      {{ timelock_handover if timelock_handover is defined
+         else (timelock_of_coordinator.timelock_handed_over
+               | default(timelock_of_coordinator.timelock_after)).handover | default({}) }}

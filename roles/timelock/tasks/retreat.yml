@@ -10,6 +10,6 @@
     timelock_step: put_back
   when:
     - timelock_service_failed
-    - timelock_coordinator not in timelock_lost_nodes
+    - timelock_coordinator in ansible_play_hosts
     - timelock_todo in ['migrate', 'reverse', 'rename']
-    - timelock_voice.timelock_left is not defined
+    - timelock_of_coordinator.timelock_left is not defined

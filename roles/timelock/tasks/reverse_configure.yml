@@ -7,7 +7,8 @@
   ansible.builtin.import_role:
     name: atlasdb.timelock.atlasdb
     tasks_from: configure.yml
+    rolespec_validate: false
   vars:
     atlasdb_run: "{{ timelock_run_of_service }}"
-    atlasdb_handover: "{{ timelock_way_back }}"
+    atlasdb_handover: "{{ timelock_run_of_service }}"
   when: not timelock_is_switched

@@ -6,7 +6,7 @@
   atlasdb.timelock.handover_step:
     step: reverse_restore
     known: "{{ timelock_known }}"
-    configured: "{{ timelock_configured }}"
+    configured: "{{ timelock_results.configured }}"
     quiet: "{{ timelock_quiet }}"
   delegate_to: "{{ timelock_delegate }}"
   become: false
@@ -24,12 +24,12 @@
 
 - name: Let the old login in again, which the embedded configuration carries
   atlasdb.timelock.kvs_login:
-    kvs: "{{ timelock_kvs }}"
-    login: "{{ timelock_service_plan.fence.old }}"
+    kvs: "{{ timelock_known.kvs }}"
+    login: "{{ timelock_known.plan.fence.old }}"
     state: enabled
     run_id: "{{ timelock_run_id }}"
-    epoch: "{{ timelock_epoch }}"
+    epoch: "{{ timelock_known.epoch }}"
   delegate_to: "{{ timelock_delegate }}"
   become: false
   register: timelock_let_in
-  when: timelock_service_plan.fence is truthy
+  when: timelock_known.plan.fence is truthy

@@ -12,7 +12,7 @@
   atlasdb.timelock.handover_step:
     step: reverse_start_others
     known: "{{ timelock_known }}"
-    started: "{{ timelock_online }}"
+    started: "{{ timelock_results.started_first + timelock_results.started_later }}"
   delegate_to: "{{ timelock_delegate }}"
   become: false
   register: timelock_serving

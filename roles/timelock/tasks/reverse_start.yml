@@ -6,9 +6,10 @@
   ansible.builtin.import_role:
     name: atlasdb.timelock.atlasdb
     tasks_from: start.yml
+    rolespec_validate: false
   vars:
     atlasdb_reverse: true
     atlasdb_is_switched: "{{ timelock_is_switched }}"
     atlasdb_timelock_block: "{{ timelock_client_block }}"
     atlasdb_run: "{{ timelock_run_of_service }}"
-    atlasdb_handover: "{{ timelock_way_back }}"
+    atlasdb_handover: "{{ timelock_run_of_service }}"

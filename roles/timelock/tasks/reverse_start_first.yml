@@ -5,13 +5,13 @@
 # One; but nodes with a leader block give out nothing before so many of them are up that they elect one.
 - name: Start one node
   ansible.builtin.import_tasks: reverse_start.yml
-  when: inventory_hostname in timelock_first_nodes
+  when: inventory_hostname in timelock_known.plan.start_first
 
 - name: Wait until it takes timestamps from the bound that it was given
   atlasdb.timelock.handover_step:
     step: reverse_start_first
     known: "{{ timelock_known }}"
-    started: "{{ timelock_first_online }}"
+    started: "{{ timelock_results.started_first }}"
     read_back: "{{ timelock_after }}"
   delegate_to: "{{ timelock_delegate }}"
   become: false

@@ -4,13 +4,13 @@
 ---
 - name: Start the other nodes
   ansible.builtin.import_tasks: reverse_start.yml
-  when: inventory_hostname in timelock_later_nodes
+  when: inventory_hostname not in timelock_known.plan.start_first
 
 - name: Refuse to call it done unless every node serves
   atlasdb.timelock.handover_step:
     step: reverse_start_others
     known: "{{ timelock_known }}"
-    started: "{{ timelock_online[timelock_first_nodes | length :] }}"
+    started: "{{ timelock_results.started_later }}"
     serving: "{{ timelock_serving_first }}"
   delegate_to: "{{ timelock_delegate }}"
   become: false
@@ -19,4 +19,4 @@
 
 - name: See it again where the first one was proved to long ago
   ansible.builtin.include_tasks: reverse_serve_again.yml
-  when: not (timelock_voice.timelock_serving | default({})).young | default(true)
+  when: not (timelock_of_coordinator.timelock_serving | default({})).young | default(true)

@@ -10,7 +10,7 @@
     used: "{{ (atlasdb_look.config.timelock or {}).servers | default([]) }}"
     servers: "{{ timelock_urls }}"
   register: timelock_list
-  when: timelock_first_plan.services[atlasdb_service_name].todo == 'new list'
+  when: timelock_planned.todo == 'new list'
 
 - name: Bring the list to the node
   when:
@@ -47,12 +47,12 @@
 
     - name: Take the service's lock
       atlasdb.timelock.handover_record:
-        kvs: "{{ timelock_kvs }}"
+        kvs: "{{ timelock_known.kvs }}"
         service: "{{ atlasdb_service_name }}"
         state: taken
         run_id: "{{ timelock_run_id }}"
         take_over: "{{ timelock_take_over_run or omit }}"
-        obeyed_epoch: "{{ timelock_obeyed_epoch }}"
+        obeyed_epoch: "{{ timelock_known.obeyed_epoch }}"
       delegate_to: "{{ timelock_delegate }}"
       become: false
       register: timelock_list_lock
@@ -115,7 +115,7 @@
   always:
     - name: Write the list down, and give the lock back
       atlasdb.timelock.handover_record:
-        kvs: "{{ timelock_kvs }}"
+        kvs: "{{ timelock_known.kvs }}"
         service: "{{ atlasdb_service_name }}"
         state: released
         run_id: "{{ timelock_run_id }}"

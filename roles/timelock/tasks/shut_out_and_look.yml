@@ -9,7 +9,7 @@
 # that it has brought to the store.
 - name: Put up the fence
   ansible.builtin.include_tasks: prove_then_shut_out.yml
-  when: timelock_is_fenced
+  when: timelock_known.fenced
 
 - name: Look at the hosts of the store
   ansible.builtin.import_tasks: look_at_own_store_hosts.yml

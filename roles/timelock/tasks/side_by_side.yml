@@ -5,7 +5,7 @@
 # The first node of each service stands for it here.
 - name: Take each service through its steps by itself, several at a time
   atlasdb.timelock.service_play:
-    plan: "{{ timelock_first_plan.services[atlasdb_service_name] }}"
+    plan: "{{ timelock_planned }}"
     max_failed: "{{ timelock_max_failed_services }}"
   throttle: "{{ hostvars['localhost'].timelock_at_once }}"
   register: timelock_played

@@ -9,8 +9,8 @@
   atlasdb.timelock.handover_step:
     step: quiet_stop
     known: "{{ timelock_known }}"
-    stopped: "{{ timelock_stopped }}"
-    host_looks: "{{ timelock_looks_of_service }}"
+    stopped: "{{ timelock_results.stopped }}"
+    host_looks: "{{ timelock_results.host_looks }}"
   delegate_to: "{{ timelock_delegate }}"
   become: false
   register: timelock_quiet

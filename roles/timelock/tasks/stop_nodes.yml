@@ -7,14 +7,15 @@
   when:
     - not timelock_is_switched
     - >-
-      timelock_service_nodes | map('extract', hostvars) | map(attribute='atlasdb_before_stop_tasks', default='')
+      timelock_settings.nodes | map('extract', hostvars) | map(attribute='atlasdb_before_stop_tasks', default='')
       | select | length > 0
 
 - name: Hold and stop the node
   ansible.builtin.import_role:
     name: atlasdb.timelock.atlasdb
     tasks_from: stop.yml
+    rolespec_validate: false
   vars:
     atlasdb_run: "{{ timelock_run_of_service }}"
-    atlasdb_store: "{{ timelock_view if timelock_view.kind == 'nodes' else {} }}"
+    atlasdb_store: "{{ timelock_settings.view if timelock_settings.view.kind == 'nodes' else {} }}"
   when: not timelock_is_switched

@@ -12,3 +12,8 @@
     - timelock_todo == 'migrate'
     - not (timelock_asks_one and timelock_service_failed)
     - timelock_is_coordinator or not timelock_coordinator_suffices
+  vars:
+    # A coordinator cannot prove its other nodes again, if their proofs become too old before the invalidation.
+    timelock_coordinator_suffices: >-
+      {{ timelock_asks_one and not timelock_takes_all_nodes
+         and timelock_results.proof_age < (timelock_max_proof_age | float) / 4 }}

@@ -19,7 +19,7 @@
 - name: Put back the services in which a step has failed, and look again at the hosts of the others' stores
   ansible.builtin.include_tasks: "{{ 'retreat' if timelock_service_failed else 'look_at_own_store_hosts' }}.yml"
   vars: {timelock_step: read_back}
-  when: not timelock_asks_one if timelock_service_failed else timelock_view.kind == 'hosts'
+  when: not timelock_asks_one if timelock_service_failed else timelock_settings.view.kind == 'hosts'
 
 - name: Read back
   ansible.builtin.import_tasks: window_step.yml

@@ -18,7 +18,7 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.internal_variable
     ("given", "refused"),
     [
         ("timelock_namespace", True),
-        ("timelock_left_namespace", True),
+        ("timelock_known", True),
         ("timelock_direction", True),
         ("timelock_bound", True),
         ("atlasdb_run", True),

@@ -176,7 +176,7 @@ def test_the_limits_are_variables_of_the_roles():
     files = [*(ROOT / "roles/timelock/tasks").glob("*.yml"), ROOT / "roles/timelock/vars/main.yml"]
     given = "".join(file.read_text() for file in files)
     waits = (*progress.WAITS.values(), progress.QUIET, progress.MOVING)
-    variables = {limit for _words, limits in waits for limit in limits if isinstance(limit, str)}
-    assert "timelock_quiet_wait" in variables
+    variables = {limit.split(".")[0] for _words, limits in waits for limit in limits if isinstance(limit, str)}
+    assert "timelock_known" in variables
     for variable in variables:
         assert f"\n{variable}: " in defaults + given or f"\n    {variable}: " in given

@@ -1,0 +1,29 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+DOCUMENTATION:
+  name: known_so_far
+  author: the atlasdb.timelock authors (!UNKNOWN)
+  version_added: 0.2.0
+  short_description: A service's settings, and what its preparation has found out
+  description:
+    - For the role C(timelock) of this collection.
+  positional: hostvars
+  options:
+    _input:
+      description: The role's C(timelock_settings).
+      type: dict
+      required: true
+    hostvars:
+      description: Ansible's C(hostvars).
+      type: dict
+      required: true
+EXAMPLES: |
+  known_so_far: "{{ timelock_settings | atlasdb.timelock.known_so_far(hostvars) }}"
+RETURN:
+  _value:
+    description:
+      - What O(atlasdb.timelock.handover_step#module:known) takes. It holds the password of the store.
+      - It has C(run) once the lock is taken, and C(down_since) once every node is staged.
+    type: dict

@@ -1,0 +1,31 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+DOCUMENTATION:
+  name: node_results
+  author: the atlasdb.timelock authors (!UNKNOWN)
+  version_added: 0.2.0
+  short_description: What came of the tasks on each node of a service
+  description:
+    - For the role C(timelock) of this collection.
+  positional: hostvars
+  options:
+    _input:
+      description: The role's C(timelock_settings).
+      type: dict
+      required: true
+    hostvars:
+      description: Ansible's C(hostvars).
+      type: dict
+      required: true
+EXAMPLES: |
+  node_results: "{{ timelock_settings | atlasdb.timelock.node_results(hostvars) }}"
+RETURN:
+  _value:
+    description:
+      - C(staged), C(stopped) and C(configured) have a result for each node that has to stop. C(all) has the same for
+        every node, with C(started) and C(put_back). The result of a task that has not run is empty.
+      - C(started_first) and C(started_later) have the last start of the nodes that start first, and of the others.
+      - C(host_looks) are the looks at the store's hosts. C(proof_age) is the age of the oldest stop, in seconds.
+    type: dict

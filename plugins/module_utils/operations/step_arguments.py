@@ -1,0 +1,98 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What the steps of a service take as arguments, from the results that earlier tasks have registered on its nodes."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from ..cluster_sessions import HOSTS, STORE
+from ..planning.facts import MIGRATE
+from ..proofs import age
+
+
+def known_so_far(settings: Mapping, nodes: Sequence[Mapping]) -> dict:
+    """The service's ``settings``, and what its preparation has found out until now. Holds the store's password.
+
+    ``nodes`` are the variables of its nodes, the coordinator's first. A service may fail at any point, and is then put
+    back with what is known by then.
+    """
+    coordinator = nodes[0]
+    plan, lock = _plan(settings, coordinator), coordinator.get("timelock_lock", {})
+    looks = [node.get("atlasdb_look", {}) for node in nodes]
+    known = {
+        **settings,
+        "plan": plan,
+        "namespace": plan.get("namespace"),
+        "left_namespace": plan.get("renamed_from") or plan.get("namespace"),
+        "fenced": plan.get("todo") == MIGRATE and bool(plan.get("fence")),
+        "kvs": looks[0].get("kvs", {}),
+        "obeyed_epoch": max((look.get("probe", {}).get("epoch") or {}).get("epoch", 0) for look in looks),
+        "epoch": lock.get("epoch", 0),
+    }
+    if "epoch" in lock:
+        operator = f"{lock['holder']['user']}@{lock['holder']['host']}"
+        known["run"] = {"operator": operator, **{key: known[key] for key in ("run_id", "epoch", "playbook")}}
+    staged = coordinator.get("timelock_staged", {})
+    if "at" in staged and not staged.get("failed"):
+        seen = coordinator["timelock_intent"]["document"]["sessions_seen"]
+        known.update(_session_rules(settings, plan, seen), down_since=staged["at"])
+    return known
+
+
+def _plan(settings: Mapping, coordinator: Mapping) -> Mapping:
+    return coordinator.get("timelock_now", {}).get("services", {}).get(settings["service"], {})
+
+
+def _session_rules(settings: Mapping, plan: Mapping, seen: Sequence[str]) -> dict:
+    """What a look at the store's sessions can prove, and how long to wait. It has ``seen`` these nodes before."""
+    # Nodes that an earlier run has started have sessions again, which stay.
+    all_are_down = len(plan["nodes_to_stop"]) == len(plan["nodes"])
+    all_were_seen = set(plan["nodes_to_stop"]) <= set(seen)
+    # On the store's hosts, a forgotten client at the address of another service counts as that service.
+    kind = settings["view"]["kind"]
+    shows_all = kind == STORE or (kind == HOSTS and not settings["other_clients"])
+    may_miss_clients = all_are_down and not (all_were_seen and shows_all)
+    return {
+        "all_are_down": all_are_down,
+        "all_were_seen": all_were_seen,
+        "may_miss_clients": may_miss_clients,
+        "session_wait": settings["session_wait"] if all_are_down else 0,
+        "quiet_wait": max(float(settings["quiet_seconds"]), float(settings["idle_seconds"]) if may_miss_clients else 0),
+    }
+
+
+def node_results(settings: Mapping, nodes: Sequence[Mapping]) -> dict:
+    """What came of each task of the role atlasdb, as lists in the order of the ``nodes``; see the filter's RETURN."""
+    coordinator = nodes[0]
+    plan = _plan(settings, coordinator)
+    by_name = dict(zip(settings["nodes"], nodes))
+    results = _results([by_name[name] for name in plan.get("nodes_to_stop", [])])
+    of_all = _results(nodes)
+    started = [node.get("atlasdb_online", {}) for node in nodes]
+    first = len(plan.get("start_first") or nodes[:1])
+    # The first nodes skip the task that starts the others, and Ansible registers that in place of their start.
+    serving = coordinator.get("timelock_serving_first")
+    of_all["started"] = [serving] * first + started[first:] if serving and not serving.get("failed") else started
+    ages = [age(proof["taken"]) for stop in results["stopped"] for proof in stop.get("proofs", [])]
+    return {
+        **results,
+        "started_first": started[:first],
+        "started_later": started[first:],
+        "all": of_all,
+        "proof_age": max(ages, default=0),
+    }
+
+
+_REGISTERED = {
+    "staged": "atlasdb_staged",
+    "stopped": "atlasdb_offline",
+    "configured": "atlasdb_configured",
+    "put_back": "atlasdb_put_back",
+}
+
+
+def _results(nodes: Sequence[Mapping]) -> dict:
+    return {what: [node.get(variable, {}) for node in nodes] for what, variable in _REGISTERED.items()}

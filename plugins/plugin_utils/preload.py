@@ -1,0 +1,33 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Load plugins once a run, and not once for each task and host.
+
+Ansible imports a task's action in its own process, and then forks a worker for each host. What a worker loads is lost
+when the task ends, and Ansible keeps no compiled code of a collection.
+"""
+
+from __future__ import annotations
+
+import gc
+from collections.abc import Iterable
+from importlib import import_module
+
+from ansible import context
+from ansible.plugins.loader import filter_loader, test_loader
+
+_PLUGINS = "ansible_collections.atlasdb.timelock.plugins"
+
+
+def preload(plugins: Iterable[str]) -> None:
+    """Load Ansible's filters and tests, and the collection's ``plugins``, such as ``filter.fleet``."""
+    # Only a run has workers: a linter imports actions too.
+    if not context.CLIARGS.get("forks"):
+        return
+    for plugin in plugins:
+        import_module(f"{_PLUGINS}.{plugin}")
+    filter_loader.get("default")
+    test_loader.get("defined")
+    # Otherwise each worker's garbage collector writes to all that it shares with the run, and so copies it.
+    gc.freeze()
