@@ -62,6 +62,7 @@ class SshWay(Way):
         self._listening = threading.Lock()
         self._listeners: dict[tuple[str, int], socket.socket] = {}
         self._carriers: list[subprocess.Popen] = []
+        self._forwards = True
 
     def __enter__(self) -> SshWay:
         self._log_in()
@@ -80,6 +81,9 @@ class SshWay(Way):
             except subprocess.TimeoutExpired:
                 carrier.kill()
                 carrier.wait()
+        if not self._forwards:
+            # An sshd keeps the settings that it had at the login, so the next run must log in anew.
+            self._ssh("-O", "stop", "there")
 
     def end_of(self, host: str, port: int) -> tuple[str, int]:
         with self._listening:
@@ -107,8 +111,7 @@ class SshWay(Way):
         if tried.returncode == _NOT_THERE:
             return f"{self._name}, by way of which that is reached, does not answer.", _COME_BACK
         if tried.returncode == 0:
-            # An sshd keeps to the settings that it had at the login: whatever comes next is to log in anew.
-            self._ssh("-O", "stop", "there")
+            self._forwards = False
             found = f"{self._name} reaches {host} port {port}, but its sshd forwards no connection there."
             return found, _FORWARD.format(self._name)
         why = (tried.stderr.strip().splitlines() or [f"no answer within {TRIAL_SECONDS} s"])[0].rpartition(": ")[2]
