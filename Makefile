@@ -3,7 +3,7 @@ SHELL := bash
 STORE := postgres
 ENTER := source tests/tools/environment.sh
 
-.PHONY: help setup demo test test-all newest races chaos hidden bench benchback benchplan lint sanity units integration molecule docs model build clean
+.PHONY: help setup demo test test-all newest races chaos hidden bench benchback benchside benchplan lint sanity units integration molecule docs model build clean
 
 help: ## what there is
 	@sed -n 's/^\([a-z-]*\):.* ## /\1\t/p' $(MAKEFILE_LIST) | expand -t 14
@@ -26,13 +26,13 @@ newest: ## documentation, sanity, units and the stories of `make test`, with the
 races: ## two operators race for one service, COUNT times on each store (1000)
 	@$(ENTER) test && PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests" python -m races $(if $(COUNT),--count $(COUNT))
 
-CHAOS := PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests:tests/integration" python -m
+WITH_FLEETS := PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests:tests/integration" python -m
 
 chaos: ## migrations through random faults: COUNT services (2000), STORE=cassandra
-	@$(ENTER) test && $(CHAOS) chaos --store $(STORE) $(if $(COUNT),--count $(COUNT)) $(if $(FROM),--from $(FROM))
+	@$(ENTER) test && $(WITH_FLEETS) chaos --store $(STORE) $(if $(COUNT),--count $(COUNT)) $(if $(FROM),--from $(FROM))
 
 hidden: ## migrations with a client that nobody knows of: COUNT services (100), STORE=cassandra
-	@$(ENTER) test && $(CHAOS) chaos.hidden --store $(STORE) $(if $(COUNT),--count $(COUNT))
+	@$(ENTER) test && $(WITH_FLEETS) chaos.hidden --store $(STORE) $(if $(COUNT),--count $(COUNT))
 
 bench: ## what a migration costs beyond a bare restart: COUNT of each (20); writes docs/benchmarks.md; VIA=1: by way of a host
 	@$(ENTER) test && PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests" python -m bench $(if $(COUNT),--count $(COUNT)) \
@@ -42,8 +42,11 @@ benchback: ## how long the way back takes against forward; writes docs/benchmark
 	@$(ENTER) test && PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests" python -m bench.back \
 		$(if $(COUNT),--count $(COUNT)) --table docs/benchmarks.md
 
-benchplan: ## how long the plan of a large fleet takes (10 and 1,000 services); writes docs/benchmarks.md
-	@$(ENTER) test && PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests" python -m bench.plan --table docs/benchmarks.md
+benchside: ## waves against side by side, and a night of fifty services; writes docs/benchmarks.md
+	@$(ENTER) test && $(WITH_FLEETS) bench.side_by_side --table docs/benchmarks.md
+
+benchplan: ## the plan and one migration among 1, 100 and 1,000 services; writes docs/benchmarks.md
+	@$(ENTER) test && $(WITH_FLEETS) bench.plan --table docs/benchmarks.md
 
 lint: ## style, documentation, changelog, packaging
 

@@ -1,116 +1,117 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How long the plan of a large fleet takes: the one remote task of each of its nodes, and all the rest.
+"""What a large fleet costs: its plan, and the migration of one service while Ansible has all the others in memory.
 
-usage: python -m bench.plan [--services 10,1000] [--nodes NUMBER] [--table FILE]
+usage: python -m bench.plan [--services 1,100,1000] [--table FILE]
 """
 
 from __future__ import annotations
 
 import argparse
-import json
+import contextlib
 import os
-import subprocess
+import re
 import tempfile
 import time
-from dataclasses import dataclass
 from pathlib import Path
+from statistics import median
 
+from bench.side_by_side import AS_A_USER, NODES_PYTHON
 from bench.table import machine, write_section
-from lab import inventory, playbooks
+from fleet import Fleet, Run, fleet, new_lab
 from lab.lab import Lab, services_named
 from lab.layout import DEFAULT_VERSION
 from lab.service import Service
 
-LOOK = "Look at the node and its configuration"
+TURN = "Hand over"
+VERDICT = "Weigh how every service ended"
+MOVED = 5
 
 SECTION = """\
-## The plan of a large fleet
+## A large fleet
 
-`make benchplan` measures `plan.yml`. Every service has a database and a login of its own, and every node has its folder
-and its configuration. Nodes of each service: {nodes}. PostgreSQL, three simulated TimeLock servers and the controller
-are on the same machine. No node runs, since so many do not fit on it. So the plan refuses every service, after the same
-reads of files, stores and servers.
+`make benchplan` runs `migrate.yml` on services of one node, each with a database and a configuration of its own. Five
+of them run and are migrated, one after the other. The others do not run, since so many do not fit on the machine. The
+plan reads and refuses them, and Ansible keeps what was read. Medians of the five:
 
-| services | nodes | the look at every node, s | everything else, s | remote tasks of a node |
-|---|---|---|---|---|
+| services | plan: the nodes, s | plan: the rest, s | one service, s | its outage, s | a task, ms | memory, MiB | \
+kept of a node, KiB |
+|---|---|---|---|---|---|---|---|
 {rows}
 
-The budget is 60 s for everything else with 1,000 services, and one remote task of a node.
-
-- Machine: {machine}.
+- *One service* is the time from its first task to the next service's. With one in the inventory there are five runs.
+- *Memory* is the peak of `ansible-playbook` with its workers (proportional set size, read once a second).
+- *Kept of a node* is the result of the look at it, as JSON.
+- The budgets at 1,000 services: 60 s for the rest of the plan, 10 % more for one service, and 1 GiB.
+- Machine: {machine}. Local connections, 10 forks.
 - Load of the machine: {load:.1f} at the beginning.
-- Connection: local, pipelining, forks as in `tests/ansible.cfg`.
 """
 
 
-@dataclass(frozen=True)
-class Planned:
-    """Seconds of the remote task and of all that is before and after it; remote tasks of the node that had most."""
+def measure(lab: Lab, folder: Path, count: int) -> list[list[float]]:
+    """A row's figures for each service that moves in a new fleet. Raises RuntimeError if the run fails."""
+    with fleet(lab, folder, *[1] * min(count, MOVED), rate=2) as running:
+        kept = _kept(running)
+        names = [f"of{count}x{number}" for number in range(count - len(running.services))]
+        named = services_named(names, 1, ["sls"], DEFAULT_VERSION)
+        others = [Service(lab.layout, lab.settings.lab_id, settings) for settings in named]
+        for service in others:
+            service.write(lab.make_database(service.settings))
+        whole = Fleet(lab, folder, [*running.services, *others])
+        whole.set(timelock_skip_refused=True, **NODES_PYTHON)
+        began = time.monotonic()
+        run = whole.begin("migrate.yml", **AS_A_USER)
+        memory = _peak_memory(run)
+        if not run.ok:
+            raise RuntimeError(run.tail)
+        running.assert_on_timelock()
+        ends = [whole.report()[0]["services"][service.name]["end"] for service in running.services]
+    tasks = [event for event in run.events if event["event"] == "task"]
+    look = tasks[1]["at"] - tasks[0]["at"]
+    turns = [number for number, task in enumerate(tasks) if task["name"] in (TURN, VERDICT)]
+    rest = tasks[turns[0]]["at"] - began - look
+    rows = []
+    for first, following, end in zip(turns[:-1], turns[1:], ends, strict=True):
+        seconds = tasks[following]["at"] - tasks[first]["at"]
+        rows.append([look, rest, seconds, end["outage_seconds"], 1000 * seconds / (following - first), memory, kept])
+    return rows
 
-    services: int
-    nodes: int
-    look: float
-    rest: float
-    remote: int
+
+def _kept(services: Fleet) -> float:
+    """KiB of what the look at a node registers."""
+    (size,) = services.play("../tests/bench/kept.yml").said("Say how much is kept")
+    return int(size) / 1024
 
 
-def plan(lab: Lab, folder: Path, count: int, nodes: int) -> Planned:
-    """Plan a new fleet. Raises RuntimeError where there comes no plan of all of it."""
-    names = [f"of{count}x{number}" for number in range(count)]
-    services = [
-        Service(lab.layout, lab.settings.lab_id, settings)
-        for settings in services_named(names, nodes, ["sls"], DEFAULT_VERSION)
-    ]
-    for service in services:
-        service.write(lab.make_database(service.settings))
-    path = folder / f"inventory-{count}.yml"
-    path.write_text(inventory.render(lab.layout, services, lab.settings.timelock_urls))
-    run = folder / f"run-{count}"
-    run.mkdir()
-    document = folder / f"plan-{count}.json"
-    environment = playbooks.environment(
-        ANSIBLE_CALLBACK_PLUGINS=str(playbooks.CALLBACKS), ANSIBLE_CALLBACKS_ENABLED="breakpoints", LAB_RUN=str(run)
-    )  # fmt: skip
-    began = time.monotonic()
-    with open(run / "output", "wb") as output:
-        subprocess.run(
-            playbooks.command(path, "plan.yml", "-e", f"timelock_plan_file={document}"), cwd=playbooks.ROOT,
-            env=environment, stdout=output, stderr=subprocess.STDOUT, check=False,
-        )  # fmt: skip
-    whole = time.monotonic() - began
-    if not document.exists() or len(json.loads(document.read_text())["services"]) != count:
-        raise RuntimeError(f"There is no plan of {count} services:\n{(run / 'output').read_text()[-3000:]}")
-    events = [json.loads(line) for line in (run / "events.jsonl").read_text().splitlines()]
-    tasks = [event for event in events if event["event"] == "task"]
-    (at,) = [number for number, task in enumerate(tasks) if task["name"] == LOOK]
-    looked = [event["host"] for event in events if event["event"] == "result" and event["task"] == LOOK]
-    look = tasks[at + 1]["at"] - tasks[at]["at"]
-    return Planned(count, len(set(looked)), look, whole - look, max(map(looked.count, set(looked))))
+def _peak_memory(run: Run) -> float:
+    """Wait for the run's end. Its largest size until then, with its workers, in MiB."""
+    peak, own = 0, str(run.process.pid)
+    while run.process.poll() is None:
+        with contextlib.suppress(OSError):
+            workers = Path(f"/proc/{own}/task/{own}/children").read_text().split()
+            sizes = "".join(Path(f"/proc/{pid}/smaps_rollup").read_text() for pid in [own, *workers])
+            peak = max(peak, sum(map(int, re.findall(r"^Pss: +(\d+)", sizes, re.MULTILINE))))
+        time.sleep(1)
+    return peak / 1024
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(prog="python -m bench.plan", description=__doc__.partition("\n")[0])
-    parser.add_argument("--services", default="10,1000", help="sizes of the fleet (10,1000)")
-    parser.add_argument("--nodes", type=int, default=1, help="nodes of each service (1)")
+    parser.add_argument("--services", default="1,100,1000", help="sizes of the fleet (1,100,1000)")
     parser.add_argument("--table", type=Path, help="the page whose section gets the results")
     options = parser.parse_args()
     load = os.getloadavg()[0]
-    found = []
-    with tempfile.TemporaryDirectory(prefix="bench-") as name:
-        folder = Path(name)
-        lab = Lab.up(folder / "lab", [])
-        try:
-            for count in map(int, options.services.split(",")):
-                found.append(plan(lab, folder, count, options.nodes))
-                print(found[-1], flush=True)
-        finally:
-            lab.down()
-    rows = "\n".join(
-        f"| {each.services} | {each.nodes} | {each.look:.1f} | {each.rest:.1f} | {each.remote} |" for each in found
-    )
-    whole = SECTION.format(nodes=options.nodes, rows=rows, machine=machine(), load=load)
+    rows = []
+    with tempfile.TemporaryDirectory(prefix="bench-") as name, new_lab(Path(name, "lab")) as lab:
+        for count in map(int, options.services.split(",")):
+            found: list[list[float]] = []
+            while len(found) < MOVED:
+                found += measure(lab, Path(name, f"{count}-{len(found)}"), count)
+            cells = "| {} | {:.1f} | {:.1f} | {:.2f} | {:.2f} | {:.0f} | {:.0f} | {:.1f} |"
+            rows.append(cells.format(count, *map(median, zip(*found, strict=True))))
+            print(rows[-1], flush=True)
+    whole = SECTION.format(rows="\n".join(rows), machine=machine(), load=load)
     print(whole)
     if options.table:
         write_section(options.table, whole)

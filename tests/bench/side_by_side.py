@@ -1,0 +1,139 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Waves against services side by side, and a night of fifty services in which things go wrong.
+
+usage: python -m bench.side_by_side [--table FILE]
+"""
+
+from __future__ import annotations
+
+import argparse
+import os
+import sys
+import tempfile
+import time
+from pathlib import Path
+from statistics import median
+
+from bench.table import machine, write_section
+from fleet import Fleet, fleet, new_lab
+from lab.lab import Lab
+
+AS_A_USER = {"PYTHONPATH": ""}
+NODES_PYTHON = {"ansible_python_interpreter": sys.executable}
+"""Ansible and the nodes' Python run without what makes the tests quicker."""
+
+PACES = (
+    ("timelock_waves", [1]), ("timelock_waves", [4]), ("timelock_waves", [8]),
+    ("timelock_side_by_side", 2), ("timelock_side_by_side", 4),
+)  # fmt: skip
+NIGHT = 50
+
+SECTION = """\
+## Side by side
+
+`make benchside` migrates eight services of two nodes, under load, once at each pace. The outage is the median of what
+the report says, and includes Ansible's calls of the nodes.
+
+| pace | whole run, s | outage of a service, s |
+|---|---|---|
+{paces}
+
+Then it migrates fifty services of one node. Three have a mistake: a wrong path, a task that fails before the stop, and
+a window that is too short. The controller is killed when half of the services have stopped, and the same command is
+run again. The bench fails unless 47 are migrated, three serve as before, and the checker finds no timestamp that went
+back.
+
+| `timelock_side_by_side` | both runs, s | outage of a service, s | timestamps checked |
+|---|---|---|---|
+{nights}
+
+- The nodes, the stores and TimeLock share the controller's processors here. So outages grow once more services move
+  than there are processors.
+- Machine: {machine}. Local connections, 10 forks.
+- Load of the machine: {load:.1f} at the beginning.
+"""
+
+
+def at_a_pace(lab: Lab, folder: Path, option: str, value: object) -> str:
+    """A row of the first table."""
+    with fleet(lab, folder, *[2] * 8, rate=2) as services:
+        services.set(**{option: value}, **NODES_PYTHON)
+        began = time.monotonic()
+        run = services.play("migrate.yml", **AS_A_USER)
+        seconds = time.monotonic() - began
+        assert run.ok, run.tail
+        services.assert_on_timelock()
+        return f"| `{option}: {value}` | {seconds:.0f} | {_outage(services):.1f} |"
+
+
+def night(lab: Lab, folder: Path, at_once: int) -> str:
+    """A row of the second table."""
+    with fleet(lab, folder, *[1] * NIGHT, rate=1) as services:
+        mistaken = _make_mistakes(services, folder, at_once)
+        middle = services.nodes[NIGHT // 2]
+        began = time.monotonic()
+        killed = services.begin("migrate.yml", **AS_A_USER)
+        while middle.process():
+            assert killed.process.poll() is None, killed.tail
+            time.sleep(0.05)
+        killed.kill()
+        run = services.play("migrate.yml", **AS_A_USER)
+        seconds = time.monotonic() - began
+        ends = [service["end"]["outcome"] for service in services.report()[0]["services"].values()]
+        assert sorted(ends) == ["failed", "failed", "left out", *["migrated"] * (NIGHT - 3)], run.tail
+        Fleet(lab, folder / "mistaken", mistaken).assert_as_before()
+        Fleet(lab, folder / "moved", [one for one in services.services if one not in mistaken]).assert_on_timelock()
+        names = {service.name for service in services.services}
+        checked = sum(report.timestamps for report in lab.check() if report.service in names)
+        return f"| {at_once} | {seconds:.0f} | {_outage(services):.1f} | {checked:,} |"
+
+
+def _make_mistakes(services: Fleet, folder: Path, at_once: int) -> list:
+    """Write the night's inventory. Returns the services with a mistake."""
+    failing = folder / "failing.yml"
+    failing.write_text("- ansible.builtin.fail: {msg: the load balancer does not answer}\n")
+    mistakes = {
+        services.services[5]: {"atlasdb_config_path": str(folder / "absent.yml")},
+        services.services[15]: {"atlasdb_before_stop_tasks": str(failing)},
+        services.services[35]: {"timelock_window_limit": "0.01"},
+    }
+
+    def change(everything: dict) -> None:
+        everything["vars"].update(
+            NODES_PYTHON, timelock_side_by_side=at_once, timelock_skip_refused=True, timelock_max_failed_services=2
+        )
+        for service, variables in mistakes.items():
+            group = everything["children"]["atlasdb_services"]["children"][service.name]
+            group["hosts"][service.nodes[0].name].update(variables)
+
+    services.write(change)
+    return list(mistakes)
+
+
+def _outage(services: Fleet) -> float:
+    ends = [service["end"] for service in services.report()[0]["services"].values()]
+    return median(end["outage_seconds"] for end in ends if end["outcome"] == "migrated" and end["outage_seconds"])
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(prog="python -m bench.side_by_side", description=__doc__.partition("\n")[0])
+    parser.add_argument("--table", type=Path, help="the page whose section gets the results")
+    options = parser.parse_args()
+    load = os.getloadavg()[0]
+    paces, nights = [], []
+    with tempfile.TemporaryDirectory(prefix="bench-") as name, new_lab(Path(name, "lab")) as lab:
+        for number, (option, value) in enumerate(PACES):
+            paces.append(at_a_pace(lab, Path(name, f"pace-{number}"), option, value))
+            print(paces[-1], flush=True)
+        for at_once in (4, 2, 1):
+            nights.append(night(lab, Path(name, f"night-{at_once}"), at_once))
+            print(nights[-1], flush=True)
+    whole = SECTION.format(paces="\n".join(paces), nights="\n".join(sorted(nights)), machine=machine(), load=load)
+    if options.table:
+        write_section(options.table, whole)
+
+
+if __name__ == "__main__":
+    main()
