@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import shutil
+import signal
 import sys
 import tempfile
 from pathlib import Path
@@ -60,6 +61,8 @@ def pytest_addoption(parser):
 
 
 def pytest_configure(config):
+    # A job in a shell's background ignores Ctrl-C, and so would the runs that tests interrupt.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
     config.addinivalue_line(
         "markers",
         "refuses(code, ...): a test that makes mistakes of these codes, and looks at the whole world before and after",

@@ -195,7 +195,7 @@ class Processes:
             return ""
 
     def _read(self, name: str) -> bytes:
-        with open(os.path.join(self._root, name), "rb") as file:
+        with open(f"{self._root}/{name}", "rb", buffering=0) as file:
             return file.read()
 
 

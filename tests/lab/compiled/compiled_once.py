@@ -28,7 +28,7 @@ def key_of(*facts: object) -> str:
 def kept(key: str) -> object:
     """The code, or None."""
     with contextlib.suppress(OSError, EOFError, ValueError, TypeError), open(os.path.join(FOLDER, key), "rb") as file:
-        return marshal.load(file)
+        return marshal.loads(file.read())
     return None
 
 

@@ -9,6 +9,7 @@ call on one of the lab's hosts costs. Python imports this file by itself, by its
 
 from __future__ import annotations
 
+import gc
 import zipimport
 
 from compiled_once import FOLDER, keep, kept, key_of
@@ -22,4 +23,5 @@ def _compiled(name: str, source: bytes) -> object:
 
 
 if FOLDER:
+    gc.disable()
     zipimport._compile_source = _compiled

@@ -31,7 +31,7 @@ all:
 """
 MADE_BY_BUILD = {"MANIFEST.json", "FILES.json"}
 EXECUTION_ENVIRONMENT = "meta/execution-environment.yml"
-COMMAND = re.compile(r"ansible-playbook -i \S+ (\S+)")
+COMMAND = re.compile(r"ansible-playbook -i \S+ ([^\s`]+)")
 
 
 def unexpected(tarball: Path) -> list[str]:
