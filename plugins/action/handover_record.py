@@ -46,7 +46,7 @@ class ActionModule(Journalled, OperationAction):
         if path is None or not arguments.get("changes"):
             return arguments
         try:
-            told = journal.short(journal.read(path), who["service"])
+            told = journal.short(journal.read(path, who["service"]), who["service"])
         except OSError:
             return arguments
         ended = [one for one in told if (one["effect"], one["came"]) != ("record", journal.BEGUN)]

@@ -8,8 +8,9 @@ DOCUMENTATION:
   version_added: 0.2.0
   short_description: How long services will be down, and a run will take
   description:
-    - Tells it by the reports of earlier runs. Nothing is told of services that share an outage.
-  positional: batches, folder
+    - Tells it by the reports of earlier runs, and by C(atlasdb_restart_seconds).
+    - Nothing is told of services that share an outage.
+  positional: batches, folder, hostvars
   options:
     _input:
       description: RV(atlasdb.timelock.fleet_plan#module:services).
@@ -23,8 +24,12 @@ DOCUMENTATION:
       description: The folder with the reports of all runs.
       type: path
       required: true
+    hostvars:
+      description: Ansible's C(hostvars).
+      type: dict
+      required: true
 EXAMPLES: |
-  times: "{{ plan.services | atlasdb.timelock.expected_times(batches, '/var/lib/timelock-reports') }}"
+  times: "{{ plan.services | atlasdb.timelock.expected_times(batches, '/var/lib/timelock-reports', hostvars) }}"
 RETURN:
   _value:
     description: C(outage_seconds) by service, C(run_seconds), and both in words as C(lines).

@@ -10,6 +10,7 @@ import contextlib
 import os
 import re
 from collections.abc import Mapping
+from datetime import datetime
 from functools import partial
 from urllib.parse import urlsplit
 
@@ -28,6 +29,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import (
     verdict,
     waves,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import MIGRATE
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.outcome import ended
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server import configuration
@@ -291,9 +293,14 @@ def service_waves(services, per_wave, side_by_side=1, forks=None):
         raise AnsibleFilterError(str(error)) from error
 
 
-def expected_times(services, batches, folder):
-    """How long it will take, by the reports in a folder."""
-    return expected.expected(services, batches, earlier_reports(folder))
+def expected_times(services: dict, batches: dict, folder: str, hostvars: Mapping) -> dict:
+    """How long it will take, by the reports in a folder and the restarts that the inventory names."""
+    restarts = {
+        name: float(hostvars[plan["coordinator"]].get("atlasdb_restart_seconds", 0))
+        for name, plan in services.items()
+        if plan["todo"] == MIGRATE
+    }
+    return expected.expected(services, batches, earlier_reports(folder), restarts, datetime.fromisoformat(now()))
 
 
 def failed_services(facts, services, lost):
@@ -314,7 +321,8 @@ def run_verdict(plan, hostvars, journal_path, check_mode):
     # Without its journal a run has ended as it has, and nobody knows when.
     with contextlib.suppress(OSError):
         lines = journal.read(journal_path)
-    times = {name: ended(lines, service) for name, service in plan["services"].items()}
+    own = journal.by_service(lines)
+    times = {name: ended(own[name], service) for name, service in plan["services"].items()}
     return verdict.verdict(plan, voices, times, check_mode)
 
 

@@ -13,6 +13,7 @@ import json
 import os
 import socket
 import time
+from collections import defaultdict
 from collections.abc import Iterator
 from datetime import datetime, timezone
 
@@ -167,20 +168,29 @@ def _in_turn(descriptor: int) -> Iterator[None]:
         fcntl.flock(descriptor, fcntl.LOCK_UN)
 
 
-def read(path: str) -> list:
+def read(path: str, service: str | None = None) -> list:
     """The lines of a journal, none where there is no file; what a crash or a full disk has cut off is left out.
 
-    Raises OSError.
+    With ``service``, lines that do not name it are not parsed: a fleet's journal is long. Raises OSError.
     """
+    named = "" if service is None else json.dumps(service)
     lines = []
     try:
         with open(_as_an_option(path), encoding="utf-8", errors="replace") as file:
-            for text in file:
+            for text in (text for text in file if named in text):
                 with contextlib.suppress(ValueError):
                     lines.append(json.loads(text))
     except FileNotFoundError:
         return []
     return lines
+
+
+def by_service(lines: list) -> dict:
+    """The lines of each service; none for any other name."""
+    found = defaultdict(list)
+    for line in lines:
+        found[line["service"]].append(line)
+    return found
 
 
 def short(lines: list, service: str) -> list:

@@ -115,7 +115,7 @@ KINDS = {
         _is_seconds,
         (
             "timelock_idle_seconds", "timelock_max_proof_age", "timelock_quiet_seconds", "timelock_session_wait",
-            "timelock_timeout", "timelock_window_limit",
+            "timelock_timeout", "timelock_window_limit", "atlasdb_restart_seconds",
         ),
     ),
     "a list of dictionaries": (_is_sessions, ("timelock_ignore_sessions",)),

@@ -12,6 +12,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.expected import in_words
 
 from fleet import Fleet, Run, fleet, lab, wait_for
 
@@ -87,7 +88,7 @@ def story(lab, tmp_path_factory):
             killed.kill()
         told.alone = services.migrate("--limit", mistaken.name)
         services.migrate()
-        told.report, _page = services.report()
+        told.report, told.page = services.report()
         yield told
 
 
@@ -114,9 +115,11 @@ def test_a_run_that_is_interrupted_names_each_service_that_is_down(story):
 
 
 def test_the_plan_says_how_long_it_will_take_by_what_earlier_services_took_and_the_report_compares(story):
-    assert "Expected, as of the last service that moved: an outage of " in story.interrupted.output
+    assert "Expected outage: " in story.interrupted.output
     outage = story.failed.report["services"][story.plain.name]["end"]["outage_seconds"]
     assert story.report["services"][story.others[1].name]["end"]["expected_seconds"] == round(outage, 1)
+    assert f"(expected {round(outage, 1)} s)" in story.page
+    assert f"(expected {in_words(story.report['expected']['run_seconds'])})" in story.page
 
 
 def test_a_service_that_was_moved_beside_others_goes_on_alone_too(story):

@@ -44,11 +44,11 @@ def report_of(params: dict, made: str, by: dict) -> dict:
 
     The run has ``ended`` now, unless ``params`` say when.
     """
-    lines = journal.read(file_of(params, "jsonl"))
+    lines = journal.by_service(journal.read(file_of(params, "jsonl")))
     plan = params["plan"]
     ends = {}
     for name, end in params["verdict"]["services"].items():
-        told = {**end, **ended(lines, plan["services"][name]), **history(lines, name)}
+        told = {**end, **ended(lines[name], plan["services"][name]), **history(lines[name], name)}
         ends[name] = {**told, "unchecked": unchecked(plan["services"][name], told, plan["servers"], params)}
     told = {key: params[key] for key in ("playbook", "server_version")}
     told["ended"] = params.get("ended") or made

@@ -47,6 +47,9 @@ def document(
         services[name]["end"] = end
     fleet = {key: plan[key] for key in FLEET}
     fleet["refusals"] = [_refusal(refusal) for refusal in fleet["refusals"]]
+    expected = plan.get("expected", {})
+    known = expected.get("run_seconds") is not None
+    fleet["expected"] = {key: expected[key] for key in ("outage_seconds", "run_seconds")} if known else None
     return {"format": FORMAT, "kind": kind, "made": made, "by": by, **fleet, "services": services}
 
 

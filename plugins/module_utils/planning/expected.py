@@ -2,13 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""How long services will be down, and a run will take, by what the reports of earlier runs say."""
+"""How long services will be down and a run will take, by earlier reports and by measured restarts."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from datetime import datetime
-from heapq import heapify, heapreplace
+from collections.abc import Iterable, Mapping
+from datetime import datetime, timedelta
+from heapq import heapreplace
+from itertools import islice
 from statistics import median
 from typing import NamedTuple
 
@@ -22,42 +23,76 @@ class _Times(NamedTuple):
     whole: float
 
 
-def expected(services: dict, batches: dict, reports: Iterable[dict]) -> dict:
+_ADDED = _Times(outage=2.0, whole=5.0)
+"""The seconds that a migration adds to a restart, rounded from docs/benchmarks.md."""
+
+
+def expected(services: dict, batches: dict, reports: Iterable[dict], restarts: Mapping, now: datetime) -> dict:
     """``outage_seconds`` by service, ``run_seconds`` from the first step to the last, and the same in ``lines``.
 
-    ``services`` are plans by name, and ``batches`` their waves. The last time of a service counts, and of one without
-    any what is usual. Nothing of services that share an outage, nor where nothing like it was done before.
+    ``services`` are plans by name, ``batches`` their waves, and ``restarts`` the seconds that their restarts take. A
+    service's own last time counts first, then its restart, then the median of the others. Nothing is expected of
+    services that share an outage.
     """
-    moving = {name: plan["todo"] for name, plan in services.items() if plan["todo"] in MOVES}
-    one_by_one = batches["at_once"] > 1 or len(batches["sizes"]) == len(moving)
-    known = _known(reports, {_ENDS[todo] for todo in moving.values()}) if one_by_one else {}
+    moving = {name: plan for name, plan in services.items() if plan["todo"] in MOVES}
+    side_by_side = batches["at_once"] > 1
+    known = {}
+    if side_by_side or len(batches["sizes"]) == len(moving):
+        known = {**_by_restart(moving, restarts), **_earlier(reports, {_ENDS[one["todo"]] for one in moving.values()})}
     if not known:
         return {"outage_seconds": {}, "run_seconds": None, "lines": []}
     usual = _Times(*(round(median(times), 1) for times in zip(*known.values())))
     times = {name: known.get(name, usual) for name in moving}
-    free = [0.0] * batches["at_once"]
-    heapify(free)
-    for own in times.values():
-        heapreplace(free, free[0] + own.whole)
+    queue = (own.whole for own in times.values())
+    waves = batches["sizes"] if side_by_side else [len(times)]
+    run = sum(_wave_seconds(islice(queue, size), batches["at_once"]) for size in waves)
     outages = {name: own.outage for name, own in times.items()}
-    return {"outage_seconds": outages, "run_seconds": max(free), "lines": [_line(outages, max(free), len(known))]}
+    return {"outage_seconds": outages, "run_seconds": round(run, 1), "lines": _lines(outages, run, now)}
 
 
-def _known(reports: Iterable[dict], outcomes: set) -> dict:
+def seconds_of(steps: Iterable[dict]) -> float:
+    """From the first of a report's ``steps`` to the last."""
+    moments = [datetime.fromisoformat(step[key]) for step in steps for key in ("began", "ended")]
+    return (max(moments) - min(moments)).total_seconds()
+
+
+def in_words(seconds: float) -> str:
+    return f"{seconds:.0f} s" if seconds < 120 else f"{seconds / 60:.0f} min"
+
+
+def _by_restart(plans: dict, restarts: Mapping) -> dict:
+    """One node starts before the others, so a service of several waits twice."""
+    return {
+        name: _Times(restarts[name] + _ADDED.outage, restarts[name] * min(len(plan["nodes"]), 2) + _ADDED.whole)
+        for name, plan in plans.items()
+        if restarts.get(name)
+    }
+
+
+def _earlier(reports: Iterable[dict], outcomes: set) -> dict:
     """The times of each service that came to one of these ends; ``reports`` in their order."""
-    found = {}
-    for report in reports:
-        for name, service in report["services"].items():
-            end = service["end"]
-            if end["outcome"] in outcomes and end["outage_seconds"] is not None:
-                moments = [datetime.fromisoformat(step[key]) for step in end["steps"] for key in ("began", "ended")]
-                found[name] = _Times(round(end["outage_seconds"], 1), (max(moments) - min(moments)).total_seconds())
-    return found
+    ends = ((name, service["end"]) for report in reports for name, service in report["services"].items())
+    return {
+        name: _Times(round(end["outage_seconds"], 1), seconds_of(end["steps"]))
+        for name, end in ends
+        if end["outcome"] in outcomes and end["outage_seconds"] is not None
+    }
 
 
-def _line(outages: dict, run: float, count: int) -> str:
-    least, most = (f"{bound(outages.values()):.0f}" for bound in (min, max))
-    outage = most if least == most else f"{least} to {most}"
-    whole = f"{run:.0f} s" if run < 120 else f"{run / 60:.0f} min"
-    earlier = "the last service that moved" if count == 1 else f"the last {count} services that moved"
-    return f"Expected, as of {earlier}: an outage of {outage} s each, and {whole} for all."
+def _wave_seconds(services: Iterable[float], at_once: int) -> float:
+    """The next service begins when one has ended."""
+    free = [0.0] * at_once
+    for seconds in services:
+        heapreplace(free, free[0] + seconds)
+    return max(free)
+
+
+def _lines(outages: dict, run: float, now: datetime) -> list:
+    alike: dict = {}
+    for name in sorted(outages, key=outages.__getitem__, reverse=True):
+        alike.setdefault(in_words(outages[name]), []).append(name)
+    end = now + timedelta(seconds=run)
+    return [
+        *(f"Expected outage: {words} for {', '.join(names)}." for words, names in alike.items()),
+        f"Expected run: {in_words(run)}. If it begins now, it ends at {end:%H:%M} UTC.",
+    ]

@@ -11,6 +11,7 @@ from pathlib import Path
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils import steps
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import verdict
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.expected import in_words, seconds_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import alike
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.history import BACKUP, BOUND, FRESH
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.outcome import began_earlier
@@ -39,14 +40,22 @@ def page(report: dict) -> str:
         for number, (name, service) in enumerate(report["services"].items(), 1)
     ]
     outcomes = [service["end"]["outcome"] for service in services]
+    taken = [step for service in services for step in service["end"]["steps"]]
     return environment.get_template("page.html.j2").render(
         report=report,
         services=services,
-        began=min((step["began"] for service in services for step in service["end"]["steps"]), default=None),
+        began=min((step["began"] for step in taken), default=None),
+        took=_took(taken, report["expected"]),
         headline=_headline(outcomes, _VERBS.get(report["playbook"], verdict.MIGRATED)),
         numbers=_NUMBERS,
         unprovable=UNPROVABLE,
     )
+
+
+def _took(taken: list, expected: dict | None) -> str | None:
+    if not taken or not expected:
+        return None
+    return f"{in_words(seconds_of(taken))} (expected {in_words(expected['run_seconds'])})"
 
 
 def _headline(outcomes: list, what: str) -> str:
@@ -86,7 +95,10 @@ def _service(name: str, service: dict, anchor: str, way_back: bool) -> dict:
 def _outage(end: dict) -> str:
     if began_earlier(end["effects"]):
         return "began before this run"
-    return f"down since {_clock(end['down_since'])}" if end["down_since"] else _seconds(end["outage_seconds"])
+    if end["down_since"]:
+        return f"down since {_clock(end['down_since'])}"
+    expected = end["outage_seconds"] and end["expected_seconds"]
+    return _seconds(end["outage_seconds"]) + (f" (expected {_seconds(expected)})" if expected else "")
 
 
 def _line(text: str) -> dict:

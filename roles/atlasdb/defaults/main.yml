@@ -21,6 +21,7 @@ atlasdb_health_url: ""
 atlasdb_stop_timeout: 120
 atlasdb_stop_kill: false
 atlasdb_start_timeout: 300
+atlasdb_restart_seconds: 0
 atlasdb_library_paths: []
 atlasdb_before_stop_tasks: ""
 atlasdb_after_start_tasks: ""

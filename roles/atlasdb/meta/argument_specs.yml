@@ -168,6 +168,12 @@ argument_specs:
         default: 300
         description:
           - Seconds to wait until the service serves.
+      atlasdb_restart_seconds:
+        type: float
+        default: 0
+        description:
+          - Seconds that a restart of a node takes, from the stop until it serves again, if you have measured it. The
+            plan of a migration says by it how long the outage and the run will be.
       atlasdb_before_stop_tasks:
         type: str
         default: ""

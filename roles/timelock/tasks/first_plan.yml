@@ -59,7 +59,7 @@
       {{ timelock_now.services
          | atlasdb.timelock.service_waves(timelock_waves, timelock_side_by_side, ansible_forks) }}
     timelock_times: >-
-      {{ timelock_now.services | atlasdb.timelock.expected_times(timelock_batches, timelock_report_dir) }}
+      {{ timelock_now.services | atlasdb.timelock.expected_times(timelock_batches, timelock_report_dir, hostvars) }}
     timelock_run_name: >-
       {{ now(utc=true, fmt='%Y%m%dT%H%M%SZ') }}-{{
       lookup('ansible.builtin.password', '/dev/null', length=6, chars=['hexdigits']) | lower }}

@@ -6,9 +6,11 @@
 
 from __future__ import annotations
 
+from datetime import datetime
+
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.expected import expected
 
-SERVICES = {name: {"todo": "migrate"} for name in ("orders", "users", "sales")}
+SERVICES = {name: {"todo": "migrate", "nodes": ["one", "two", "three"]} for name in ("orders", "users", "sales")}
 
 
 def report(outcome="migrated", **outages):
@@ -24,16 +26,33 @@ def report(outcome="migrated", **outages):
     return {"services": {name: {"end": end} for name, end in ends.items()}}
 
 
-def told(*reports, at_once=1, sizes=(1, 1, 1)):
-    return expected(SERVICES, {"at_once": at_once, "sizes": [*sizes]}, reports)
+def told(*reports, at_once=1, sizes=(1, 1, 1), **restarts):
+    now = datetime.fromisoformat("2026-11-22T23:59:30+00:00")
+    return expected(SERVICES, {"at_once": at_once, "sizes": [*sizes]}, reports, restarts, now)
 
 
 def test_a_service_takes_what_it_took_last_and_one_that_never_moved_what_is_usual():
     found = told(report(orders=20, users=6), report(orders=4))
     assert found["outage_seconds"] == {"orders": 4, "users": 6, "sales": 5}
     assert found["run_seconds"] == 14 + 16 + 15
-    line = "Expected, as of the last 2 services that moved: an outage of 4 to 6 s each, and 45 s for all."
-    assert found["lines"] == [line]
+    assert found["lines"] == [
+        "Expected outage: 6 s for users.",
+        "Expected outage: 5 s for sales.",
+        "Expected outage: 4 s for orders.",
+        "Expected run: 45 s. If it begins now, it ends at 00:00 UTC.",
+    ]
+
+
+def test_a_measured_restart_counts_until_the_service_has_a_report_of_its_own():
+    assert told(orders=60, users=0)["lines"] == [
+        "Expected outage: 62 s for orders, users, sales.",
+        "Expected run: 6 min. If it begins now, it ends at 00:05 UTC.",
+    ]
+    assert told(report(orders=4), orders=60, users=30)["outage_seconds"] == {"orders": 4, "users": 32, "sales": 18}
+
+
+def test_side_by_side_the_others_wait_for_a_canary():
+    assert told(report(orders=4, users=6), at_once=2, sizes=[1, 2])["run_seconds"] == 14 + 16
 
 
 def test_side_by_side_the_next_service_begins_when_one_has_ended():
