@@ -30,9 +30,10 @@ class ActionModule(Journalled, OperationAction):
         arguments = self._task.args
         if not arguments.get("holder"):
             try:
-                arguments = {**arguments, "holder": holder_of_worker(arguments.get("run_id"))}
+                holder = holder_of_worker(arguments.get("run_id"))
             except Refusal as refusal:
                 return refusal.result()
+            arguments = {**arguments, "holder": {**holder, "life_sign": self._life_sign(task_vars)}}
         self._task.args = arguments = self._with_journal(arguments, task_vars)
         result = super().perform(task_vars)
         if result.get("code") == "operator-locked" and holder_gone(result["holder"]):

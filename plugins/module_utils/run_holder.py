@@ -16,6 +16,7 @@ import time
 from calendar import timegm
 from multiprocessing import parent_process
 
+from .life_sign import has_ceased
 from .proofs import boot_id
 from .refusal import Refusal
 
@@ -90,10 +91,15 @@ def is_young(holder: dict) -> bool:
 def holder_gone(holder: dict) -> bool:
     """Whether ``holder`` was a run of this user on this boot of this machine, and its process does not run any more.
 
-    False wherever that is not known for sure.
+    Of a run in another container its life sign tells. False wherever that is not known for sure.
     """
     here = holder_of("", os.getpid())
-    places = ("user", "host", "boot_id", "pid_namespace")
-    if not all(holder.get(place) and holder[place] == here[place] for place in places) or not holder.get("start"):
+
+    def shares(*places: str) -> bool:
+        return all(holder.get(place) and holder[place] == here[place] for place in places)
+
+    if not shares("user", "boot_id"):
         return False
+    if not shares("host", "pid_namespace") or not holder.get("start"):
+        return has_ceased(holder.get("life_sign"))
     return _start_of(int(holder["pid"])) != holder["start"]

@@ -37,7 +37,7 @@ options:
     description:
       - Who takes the lock, to be shown to whoever finds it taken.
       - By default C(user), C(host), C(pid), C(start), C(boot_id) and C(pid_namespace) of the Ansible process on the
-        controller, and the time C(since).
+        controller, the time C(since), and the C(life_sign), a file that a run of the roles keeps locked.
     type: dict
   take_over:
     description:

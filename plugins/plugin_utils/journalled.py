@@ -20,8 +20,12 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.journal import (
     look_entry,
     with_plan,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.life_sign import Keeper
 from ansible_collections.atlasdb.timelock.plugins.module_utils.printable import printable
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.last_words import note
+
+_KEEPER = Keeper()
+"""Ansible loads this file in its own process, with the action of the plan."""
 
 
 class _Writing:
@@ -73,6 +77,11 @@ class Journalled(_Writing):
         finally:
             self._write(path, entry(effect, who, result))
         return result
+
+    def _life_sign(self, task_vars: dict) -> dict | None:
+        """That of the run, which lies beside its journal."""
+        path, _who = self._journal(task_vars)
+        return path and _KEEPER.sign(f"{os.path.splitext(path)[0]}.lock")
 
 
 class JournalledLook(_Writing):

@@ -1,0 +1,67 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A file that is locked for as long as any process of a run lives. A container that sees the file can tell by it that
+the run of another container is gone.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import os
+import socket
+import tempfile
+from array import array
+from multiprocessing import parent_process
+
+
+class Keeper:
+    """Keeps files locked until the process that has made it, and all that are forked from it, have ended.
+
+    Only a worker of Ansible knows the folder, and it ends with its task. So it sends the open file into a socket that
+    all processes of the run have inherited, and that nobody reads. The kernel closes the file with that socket.
+    """
+
+    def __init__(self) -> None:
+        # A worker's own socket would be closed while the run goes on.
+        self._ends = None if parent_process() else socket.socketpair()
+
+    def sign(self, path: str) -> dict | None:
+        """What a holder says of the locked file ``path``, whose name no other run uses; None where there is none."""
+        if self._ends is None:
+            return None
+        path = os.path.abspath(os.path.expanduser(os.path.expandvars(path)))
+        try:
+            if not os.path.exists(path):
+                _lock(path, self._ends[0])
+            return {"path": path, "file": _identity(os.stat(path))}
+        except OSError:
+            return None
+
+
+def _lock(path: str, keeper: socket.socket) -> None:
+    """The file gets its name when it is locked and kept, so that a service beside this one may rely on it."""
+    with tempfile.NamedTemporaryFile(dir=os.path.dirname(path), prefix=".") as file:
+        fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        rights = (socket.SOL_SOCKET, socket.SCM_RIGHTS, array("i", [file.fileno()]))
+        keeper.sendmsg([b"\0"], [rights], socket.MSG_DONTWAIT)
+        with contextlib.suppress(FileExistsError):
+            os.link(file.name, path)
+
+
+def _identity(status: os.stat_result) -> str:
+    return f"{status.st_dev}:{status.st_ino}"
+
+
+def has_ceased(sign: object) -> bool:
+    """Whether the very file of ``sign`` is here, and not locked. Only the kernel that has locked it knows for sure."""
+    if not isinstance(sign, dict):
+        return False
+    try:
+        with open(os.open(sign["path"], os.O_RDONLY | os.O_NONBLOCK), "rb") as file:
+            fcntl.flock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
+            return _identity(os.fstat(file.fileno())) == sign["file"]
+    except (KeyError, OSError, TypeError, ValueError):
+        return False
