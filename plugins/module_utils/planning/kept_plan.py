@@ -30,12 +30,29 @@ def hold_to(kept: dict, name: str, plan: dict) -> dict:
     """``plan`` of the service ``name`` as it would be now, refused where it is not the one in the ``kept`` fleet plan.
 
     A bound that has grown is no difference: the service serves. What an unfinished run of that plan has changed is none
-    either, and a service that it has finished is left alone. Refusal: ``plan-stale``.
+    either, and a service that it has finished is left alone. Refusals: ``plan-stale``, and
+    ``inventory-service-split``.
     """
     services = kept.get("services")
     before = services.get(name) if isinstance(services, dict) else None
     if not isinstance(before, dict) or not set(before) >= _NEEDED:
         return _refused(plan, f"The plan that is being applied has no service {name}.")
+    held = _held(before, name, plan)
+    return {**held, "refusals": [*held["refusals"], *_sliced(before, name, plan)]} if held["todo"] == REFUSED else held
+
+
+def _sliced(before: dict, name: str, plan: dict) -> list:
+    """A job slice is told nothing of the hosts that it lacks, so only the plan can name them."""
+    nodes = before["nodes"] if isinstance(before["nodes"], list) else []
+    missing = [str(node) for node in nodes if node not in plan["nodes"]]
+    if not missing or len(nodes) - len(missing) < len(plan["nodes"]):
+        return []
+    found = f"{name} is left without {', '.join(missing)}, as in a job slice: the inventory lacks nodes of the plan."
+    do = "Give the run the whole inventory: in an automation controller, set Job Slicing to 1."
+    return [Refusal("inventory-service-split", found, do).result()]
+
+
+def _held(before: dict, name: str, plan: dict) -> dict:
     if REFUSED in (before["todo"], plan["todo"]):
         return plan if plan["refusals"] else _refused(plan, f"{name} was refused in the plan that is being applied.")
     if plan["todo"] in (NOTHING, NEW):

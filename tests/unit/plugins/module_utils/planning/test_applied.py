@@ -71,7 +71,7 @@ def without_leader(nodes):
         (upgraded, "its version of AtlasDB changed: 0.905.0, and now 0.910.0"),
         (left_to_itself, "its timelock_migration changed: manual, and now automated"),
         (with_another_trust_store, "what would be written into the configuration files of orders-2 changed"),
-        (lambda nodes: nodes.pop(), "its nodes changed: orders-1, orders-2, orders-3, and now orders-1, orders-2"),
+        (lambda nodes: nodes.reverse(), "its nodes changed: orders-1, orders-2, orders-3, and now orders-3, orders-2"),
     ],
 )
 def test_a_plan_is_stale_when_the_service_has_changed(change, found):
@@ -96,6 +96,12 @@ def test_a_plan_is_stale_when_the_store_has_changed(store, found):
     ((code, words),) = refusals(plan(store=store, kept=kept()))
     assert code == "plan-stale"
     assert found in words
+
+
+def test_a_job_slice_that_splits_a_service_is_told_which_nodes_it_lacks():
+    stale, split = refusals(plan([fleets.node(1), fleets.node(3)], kept=kept()))
+    assert (stale[0], split[0]) == ("plan-stale", "inventory-service-split")
+    assert split[1].startswith("orders is left without orders-2, as in a job slice")
 
 
 def test_a_store_that_was_invalidated_since_is_another_plan():
