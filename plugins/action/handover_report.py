@@ -12,6 +12,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.handov
     RULES,
     file_of,
     summary,
+    with_earlier,
 )
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.run_reports import (
     report_now,
@@ -36,7 +37,8 @@ class ActionModule(ActionBase):
             if own:
                 told = summary(report_now(params) if self._task.check_mode else write_report(params))
                 # An automation controller keeps these with the job, where this machine's files go with it.
-                kept = {"data": {"timelock_run": told}, "per_host": False, "aggregate": False}
+                data = {"timelock_run": with_earlier(told, (task_vars or {}).get("timelock_run"))}
+                kept = {"data": data, "per_host": False, "aggregate": False}
                 result.update(summary=told, ansible_stats=kept)
             killed = [] if self._task.check_mode else write_of_killed(params["directory"])
             return {**result, "killed": killed}

@@ -10,7 +10,7 @@ import glob
 import json
 import os
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
 
 from .. import journal
@@ -63,6 +63,15 @@ def summary(report: dict) -> dict:
     ends = {name: service["end"] for name, service in report["services"].items()}
     services = {name: {key: end[key] for key in _IN_SHORT} for name, end in ends.items()}
     return {**{key: report[key] for key in ("format", "run_id", "made", "by")}, "services": services}
+
+
+def with_earlier(told: dict, before: object) -> dict:
+    """The summary ``told``, and as ``earlier`` how other services ended in the jobs before this one. A workflow hands a
+    job the summary from ``before`` it, and goes on with the new one in its place."""
+    if not isinstance(before, Mapping) or before.get("format") != told["format"]:
+        return told
+    ends = {**before.get("earlier", {}), **before.get("services", {})}
+    return {**told, "earlier": {name: end for name, end in ends.items() if name not in told["services"]}}
 
 
 def earlier_reports(directory: str) -> Iterator[dict]:
