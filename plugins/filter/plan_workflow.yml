@@ -1,0 +1,36 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+DOCUMENTATION:
+  name: plan_workflow
+  author: the atlasdb.timelock authors (!UNKNOWN)
+  version_added: 0.2.0
+  short_description: A plan as a workflow of an automation controller
+  description:
+    - Makes a job of each group of services that a plan moves, with an approval after the first.
+    - Fails if the plan is refused, the job template cannot run these jobs, or the workflow is somebody else's.
+  positional: settings, found
+  options:
+    _input:
+      description: The file that C(plan.yml) has written.
+      type: path
+      required: true
+    settings:
+      description:
+        - C(organization), C(job_template), C(plan_path), C(canary), C(group_size) and C(jobs_at_once), as the role
+          C(timelock_workflow) describes them.
+      type: dict
+      required: true
+    found:
+      description: The C(templates) and C(workflows) of the wanted names, and their C(nodes), as the API lists them.
+      type: dict
+      required: true
+EXAMPLES: |
+  nodes: "{{ ('plan.json' | atlasdb.timelock.plan_workflow(settings, found)).nodes }}"
+RETURN:
+  _value:
+    description:
+      - C(description) and C(nodes) for C(awx.awx.workflow_job_template), C(lines) to show, and whether the workflow
+        C(is_there) with these nodes.
+    type: dict

@@ -1,0 +1,45 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+argument_specs:
+  main:
+    short_description: A workflow of an automation controller (AWX), made from a plan
+    description:
+      - The playbook C(awx_workflow.yml) is this role. It needs the collection C(awx.awx), which finds the controller by
+        C(CONTROLLER_HOST) and C(CONTROLLER_OAUTH_TOKEN) in the environment.
+    author: the atlasdb.timelock authors
+    options:
+      timelock_plan_file:
+        type: path
+        required: true
+        description: The plan that was agreed, as C(plan.yml) has written it.
+      timelock_workflow_job_template:
+        type: str
+        required: true
+        description: The job template that runs C(migrate.yml). It must prompt for limit and variables.
+      timelock_workflow_name:
+        type: str
+        default: Move to TimeLock
+        description: The name of the workflow. The role owns its nodes, its description and its variables.
+      timelock_workflow_organization:
+        type: str
+        default: Default
+        description: The organization of the workflow and of the job template.
+      timelock_workflow_plan_path:
+        type: str
+        default: "{{ timelock_plan_file | default('') | expanduser | realpath }}"
+        description: Where a job finds the plan in its container.
+      timelock_workflow_canary:
+        type: list
+        elements: str
+        default: []
+        description: The services that move before the approval. By default that is the first by name.
+      timelock_workflow_group_size:
+        type: int
+        default: 20
+        description: How many services each job after the approval moves.
+      timelock_workflow_jobs_at_once:
+        type: int
+        default: 1
+        description: How many of these jobs run at a time. The next ones begin when all of them have succeeded.

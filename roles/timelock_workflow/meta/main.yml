@@ -1,0 +1,10 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+galaxy_info:
+  author: the atlasdb.timelock authors
+  description: A workflow of an automation controller (AWX) that moves the services of a plan
+  license: GPL-3.0-or-later
+  min_ansible_version: "2.19"
+dependencies: []

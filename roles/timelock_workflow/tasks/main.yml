@@ -1,0 +1,17 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Refuse to go on without awx.awx
+  ansible.builtin.fail:
+    msg: >-
+      controller-requirements: The collection awx.awx is not installed.
+      Run: ansible-galaxy collection install awx.awx
+  # Only a plugin that cannot be loaded gives none.
+  when: >-
+    lookup('ansible.builtin.config', 'return_all', plugin_type='lookup', plugin_name='awx.awx.controller_api',
+           on_missing='skip', errors='ignore') is none
+
+# Ansible looks for the modules of an included file only when it comes to it.
+- name: Make the workflow with awx.awx
+  ansible.builtin.include_tasks: workflow.yml
