@@ -6,9 +6,9 @@ DOCUMENTATION:
   name: base_urls
   author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.2.0
-  short_description: The base URLs of TimeLock's servers, as they are meant
+  short_description: The normalized base URLs of TimeLock's servers
   description:
-    - Takes a slash at the end away, and gives the protocol to a server that is named by host and port alone.
+    - Removes a trailing slash, and adds the protocol to a server that is named by host and port alone.
   options:
     _input:
       description: The servers, as a list or as text with commas.

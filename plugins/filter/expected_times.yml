@@ -8,8 +8,8 @@ DOCUMENTATION:
   version_added: 0.2.0
   short_description: How long services will be down, and a run will take
   description:
-    - Tells it by the reports of earlier runs, and by C(atlasdb_restart_seconds).
-    - Nothing is told of services that share an outage.
+    - Estimates these times from the reports of earlier runs, and from C(atlasdb_restart_seconds).
+    - Services that share an outage get no estimate.
   positional: batches, folder, hostvars
   options:
     _input:

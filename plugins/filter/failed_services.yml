@@ -8,7 +8,7 @@ DOCUMENTATION:
   version_added: 0.1.0
   short_description: The services that this run has tried and not migrated
   description:
-    - Tells them by the facts of localhost that a failed step leaves there, and by who was lost to the play.
+    - Finds them from the facts that a failed step sets on localhost, and from the hosts that dropped out of the play.
   positional: services, lost
   options:
     _input:

@@ -6,7 +6,7 @@ DOCUMENTATION:
   name: host_looks
   author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.1.0
-  short_description: The looks at the sockets of hosts
+  short_description: The connections that were seen on each host
   description:
     - Gathers what tasks with M(atlasdb.timelock.kvs_sockets_info) have registered, each with a loop over the names of
       hosts, for M(atlasdb.timelock.fleet_plan) and M(atlasdb.timelock.kvs_sessions_info).

@@ -9,8 +9,7 @@ DOCUMENTATION:
   short_description: In which order the services move, and how many at a time
   description:
     - Turns a plan into the order of the hosts and the sizes of C(serial), in whole services. Services that have
-      nothing to
-      do, or are refused, are left out.
+      nothing to do, or are refused, are left out.
   positional: per_wave, side_by_side, forks
   options:
     _input:

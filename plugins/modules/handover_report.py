@@ -10,11 +10,11 @@ short_description: Keep what a run planned, did, saw and proved, and how it ende
 version_added: 0.1.0
 description:
   - Writes the report of a run, as JSON in the format of C(docs/json.md), and as a page of HTML that needs nothing else.
-    Both are readable by their owner alone, and are there whole or not at all. Always on the controller.
+    Both are readable by their owner alone, and are written atomically, always on the controller.
   - What was done, seen and proved comes from the run's journal in O(directory), C(RUN.jsonl), as far as it goes.
   - Also writes the reports of runs that were killed, and wrote none. All of such a report comes from the journal.
-  - The page has charts where the Python package pygal is there, and tables of the same in any case.
-  - It says of no service that anything has changed, so C(changed) is always false.
+  - The page has charts if the Python package pygal is installed. It always has the same data in tables.
+  - Changes no service, so C(changed) is always false.
 options:
   directory:
     description: The folder for the reports of all runs. It is made, for its owner alone, where there is none.

@@ -9,10 +9,10 @@ module: handover_step
 short_description: Take a step of a handover as the coordinator of a service
 version_added: 0.2.0
 description:
-  - For the role C(timelock) of this collection, which says what each step wants. By hand use the modules that a step
-    consists of.
-  - A step looks, judges, does what O(step) says on condition of what it saw, and writes its lines into record and
-    journal. It has at most one effect.
+  - The role C(timelock) calls this module for a service's first node, its coordinator, with the arguments of each step.
+    In your own playbooks, use the modules that a step consists of.
+  - A step checks the current state, and does what O(step) says only if that state still holds. It writes to the record
+    and the journal. It has at most one effect.
 options:
   step:
     description:

@@ -11,9 +11,8 @@ short_description: Stop a node, keep it down, and prove it
 version_added: 0.1.0
 description:
   - Holds the node, stops its service by its manager, waits until it is gone, and proves both.
-  - Holding means that the configuration file is kept under another name beside it, and a file that AtlasDB refuses
-    lies in its place, so that nothing that starts the service brings it up. M(atlasdb.timelock.node_online) ends the
-    hold.
+  - The hold replaces the configuration with a file that AtlasDB refuses, so nothing can start the service. The original
+    stays beside it under another name. M(atlasdb.timelock.node_online) ends the hold.
   - Its service manager has half of O(service.stop_timeout) to stop it. What is left of the service then gets a SIGTERM
     from this module, and after the whole time a SIGKILL, but only with O(service.stop_kill).
   - A node that does not go down is refused with C(node-still-running) and stays held.

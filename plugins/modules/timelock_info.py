@@ -10,8 +10,8 @@ short_description: Look at a TimeLock cluster
 version_added: 0.1.0
 description:
   - Says which servers of the list answer as TimeLock, which of them leads, and which namespaces exist.
-  - TimeLock creates a namespace as soon as anything is asked of it; nothing is, unless O(fresh_timestamp) is set.
-  - Fails with RV(ignore:code) where the servers are not one working TimeLock cluster, which the codes tell apart.
+  - TimeLock creates a namespace as soon as anything is asked of it. This module asks only with O(fresh_timestamp).
+  - Fails with RV(ignore:code) if the servers are not one working TimeLock cluster. The code says why.
   - One server that is not TimeLock, or whose certificate is refused, is a failure as well, except with
     O(fresh_timestamp), which proves that the others suffice. One that does not answer is reported in RV(nodes).
   - As an action it runs in the controller's own process. Delegated to another host, it runs there as a module.

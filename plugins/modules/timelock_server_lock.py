@@ -9,9 +9,8 @@ module: timelock_server_lock
 short_description: Let one run at a time work on the servers of a TimeLock cluster
 version_added: 0.1.0
 description:
-  - Keeps who works on a cluster in a small file on one of its servers, in the root of the role timelock_server.
-  - The lock of a run of the same user and machine whose process is gone is taken over. That of any other run only by
-    O(take_over).
+  - Records which run works on a cluster in a small file on one of its servers, in the root of the role timelock_server.
+  - Takes over the lock of a dead run of the same user and machine. Any other run's lock needs O(take_over).
 options:
   root:
     description: The folder that the role timelock_server installs into. Made where it is missing.

@@ -9,8 +9,8 @@ module: timelock_server_record
 short_description: Write down on a TimeLock server how far it has come
 version_added: 0.1.0
 description:
-  - Keeps a small file in the root of the role timelock_server, mode 0600. By it a server that lost its disk is told
-    from one that has never started.
+  - Keeps a small file in the root of the role timelock_server, mode 0600. The file distinguishes a server that lost its
+    disk from one that has never started.
   - For O(state=serving) it holds hashes of the files that the server was started with, by which a later run knows
     whether it must be started anew.
 options:

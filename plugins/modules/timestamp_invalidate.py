@@ -9,14 +9,14 @@ module: timestamp_invalidate
 short_description: Invalidate the timestamp bound of a key-value service
 version_added: 0.1.0
 description:
-  - Puts the bound out of use, so that no embedded timestamp service can start on it, and keeps its value, in the very
-    bytes that AtlasDB's own migration leaves. This is the point of no return of a handover.
+  - Puts the bound out of use, so that no embedded timestamp service can start on it. Keeps its value, in the same bytes
+    that AtlasDB's own migration leaves. This is the point of no return of a handover.
   - It does so in one transaction, on Cassandra in one conditional batch, and only if the bound is still
     O(expected_bound), the run that took the proofs still holds the service's lock, every node is proved offline, and
     TimeLock is proved above the bound.
   - Where the bound has been invalidated at O(expected_bound) before, it succeeds, asks for no proof, and changes
     nothing.
-  - When the answer of the database is lost, the store is read again before anything is said of it.
+  - If the database's answer is lost, the module reads the store again before it reports a result.
 options:
   expected_bound:
     description:

@@ -16,7 +16,7 @@ description:
     since a process left over from before would go on at that very number.
   - It does so in one transaction, and only if the run that took the proofs still holds the service's lock, and every
     node is proved offline.
-  - When the answer of the database is lost, the store is read again before anything is said of it.
+  - If the database's answer is lost, the module reads the store again before it reports a result.
 options:
   at_least:
     description:

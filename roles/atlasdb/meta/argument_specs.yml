@@ -54,8 +54,8 @@ argument_specs:
         type: str
         default: ""
         description:
-          - The version of the service's AtlasDB client library, such as V(0.905.0). It decides where TimeLock is
-            written.
+          - The version of the service's AtlasDB client library, such as V(0.905.0). It decides which configuration
+            block gets TimeLock's servers.
           - By default the collection reads it from the names of the libraries in O(atlasdb_library_paths), or in
             C(service/lib) of a service in the SLS layout. If it finds none, the plan refuses
             (C(config-version-unknown)).
@@ -85,15 +85,15 @@ argument_specs:
         default: []
         description:
           - Keys of the service's AtlasDB configuration that the plan refuses because it does not know them. Name a key
-            here if it changes neither the store nor the namespace, as the refusal spells it, such as
+            here if it changes neither the store nor the namespace. Spell it as the refusal does, such as
             V(keyValueService.connection.testQuery). Plan and report list these keys.
       atlasdb_kvs_new_login:
         type: dict
         default: {}
         description:
-          - A fence. The service gets this login, with C(username) and C(password), in its configuration for TimeLock.
-            The run shuts the old login out when all nodes are gone, before it reads the bound. So no client with the
-            old configuration reaches the data any more.
+          - A new database login, which turns on the fence. The service gets this login, with C(username) and
+            C(password), in its configuration for TimeLock. The run shuts the old login out when all nodes are gone,
+            before it reads the bound. So no client with the old configuration reaches the data any more.
           - Make the login beforehand, with the rights of the old one. The collection needs a third login, in
             O(atlasdb_kvs_overrides), that may shut the old one out. Set it for the group of a service, and keep the
             password in a vault.
@@ -173,7 +173,7 @@ argument_specs:
         default: 0
         description:
           - Seconds that a restart of a node takes, from the stop until it serves again, if you have measured it. The
-            plan of a migration says by it how long the outage and the run will be.
+            plan of a migration uses it to estimate the outage and the length of the run.
       atlasdb_before_stop_tasks:
         type: str
         default: ""

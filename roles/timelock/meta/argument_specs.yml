@@ -11,8 +11,7 @@ argument_specs:
         O(timelock_accept_identity), O(timelock_ignore_sessions) and O(timelock_kvs_known_clients) may be set for the
         group of one service, and count for that one alone then.
       - The playbooks of this collection use the role. Its entry points are V(look), V(first_plan), V(show_plan),
-        V(handover),
-        V(verdict) and V(status), and all read these variables.
+        V(handover), V(verdict) and V(status), and all read these variables.
     author: the atlasdb.timelock authors
     options:
       timelock_server_urls:
@@ -45,8 +44,8 @@ argument_specs:
         type: str
         default: ""
         description:
-          - The version of the TimeLock servers, such as V(0.905.0), which they do not tell. The plan refuses a version
-            below 0.643.0, since it can issue a timestamp twice.
+          - The version of the TimeLock servers, such as V(0.905.0). The servers do not report it. The plan refuses a
+            version below 0.643.0, since it can issue a timestamp twice.
       timelock_client_ssl:
         type: dict
         default: {}
@@ -115,9 +114,9 @@ argument_specs:
         type: str
         default: ""
         description:
-          - With O(timelock_migration=automated), the path of the client's log on the nodes. It must then tell of the
+          - With O(timelock_migration=automated), the path of the client's log on the nodes. The log must then show the
             migration.
-          - Clients before 0.318.0 log only the backup, and on PostgreSQL nothing. The run wants no more of them.
+          - Clients before 0.318.0 log only the backup, and on PostgreSQL nothing. The run expects only that from them.
       timelock_waves:
         type: list
         elements: int
@@ -166,8 +165,9 @@ argument_specs:
         type: float
         default: 70
         description:
-          - The same, if the key-value service may not show every client, as Cassandra does not. An idle client takes a
-            timestamp once a minute, or as often as its C(punchIntervalMillis) says. This must be longer.
+          - Replaces O(timelock_quiet_seconds) if the key-value service may not show every client, as on Cassandra. An
+            idle client takes a timestamp once a minute, or as often as its C(punchIntervalMillis) says. This must be
+            longer.
       timelock_rename_to:
         type: str
         default: ""
@@ -183,8 +183,8 @@ argument_specs:
         type: str
         default: ""
         description:
-          - With O(timelock_lost), a number that no timestamp exceeds which TimeLock ever issued to the service. You do
-            not need it if the run can prove that no node ever was on TimeLock.
+          - With O(timelock_lost), a number at least as high as every timestamp that TimeLock ever issued to the
+            service. You do not need it if the run can prove that no node ever was on TimeLock.
       timelock_session_wait:
         type: float
         default: 15
@@ -220,8 +220,7 @@ argument_specs:
         default: ""
         description:
           - The reason for going on without a proof that cannot be had, in your words. The report prints it.
-          - It does not help against a proof that is there and says that something is wrong. A mere yes or no is refused
-            (C(reason-missing)).
+          - It does not override a proof that has failed. A mere yes or no is refused (C(reason-missing)).
       timelock_accept_identity:
         type: str
         default: ""
@@ -268,8 +267,8 @@ argument_specs:
         type: int
         default: 0
         description:
-          - For how many hours until now C(status.yml) checks that each service's timestamps only rose. It reads what
-            the clients wrote down once a minute (C(_punch)), and fails if one was smaller than an earlier one
+          - How many past hours C(status.yml) checks, to see that each service's timestamps only rose. It reads what the
+            clients wrote down once a minute (C(_punch)), and fails if one was smaller than an earlier one
             (C(timestamps-went-back)).
       timelock_repair:
         type: bool

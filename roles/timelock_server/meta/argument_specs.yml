@@ -7,8 +7,8 @@ argument_specs:
   look:
     short_description: The servers of a TimeLock cluster
     description:
-      - The variables of the servers in the group C(timelock_servers). Set them for the group; what differs between
-        servers, such as O(timelock_server_keystore), for each.
+      - The variables of the servers in the group C(timelock_servers). Set them for the group. Set those that differ,
+        such as O(timelock_server_keystore), for each host.
       - The playbook C(timelock_servers.yml) uses the role. Its entry points are V(look), V(weigh), V(install),
         V(start_first), V(take_over) and V(prove), in this order. V(lock) keeps other runs from the cluster meanwhile.
       - Of the role timelock it reads C(timelock_port), C(timelock_ca_path), C(timelock_client_cert),
