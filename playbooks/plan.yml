@@ -24,7 +24,7 @@
 
 # With localhost, so that an inventory without services is refused and not skipped; a play on localhost alone vanishes
 # under --limit.
-- name: (Plan) Weigh the whole fleet
+- name: (Plan) Plan all services
   hosts: atlasdb_services:localhost
   gather_facts: false
   strategy: ansible.builtin.linear

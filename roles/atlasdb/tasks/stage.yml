@@ -27,7 +27,7 @@
   register: atlasdb_staged
   ignore_unreachable: true
 
-- name: Keep how the service is run, which every call while it is down asks for
+- name: Keep the service manager's settings
   ansible.builtin.set_fact:
     atlasdb_service: "{{ atlasdb_service }}"
   no_log: true

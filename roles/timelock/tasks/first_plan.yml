@@ -9,7 +9,7 @@
     timelock_store_wait: 0
   run_once: true
 
-- name: Plan the whole fleet, unless there is what no plan can begin with
+- name: Check how the playbook was called, and plan
   ansible.builtin.include_tasks:
     file: "{{ 'no_plan' if timelock_hindrances | length > 0 else 'plan' }}.yml"
     # Without a plan no other host goes on, and says less of why there is none.

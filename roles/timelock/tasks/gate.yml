@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # These hold for the whole wave. As variables of the role, every task would work them out again.
-- name: Count the services before this wave that did not end migrated, and keep what every step asks for
+- name: Count earlier failures, and keep the service's settings
   ansible.builtin.set_fact:
     timelock_todo: >-
       {{ timelock_planned.todo

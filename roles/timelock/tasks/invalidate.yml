@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Take the proofs again where they are no longer young, and look at the hosts of the store
+- name: Renew old proofs, and look at the hosts of the store
   ansible.builtin.include_tasks: look_again.yml
   when: timelock_settings.view.kind == 'hosts' or not timelock_of_coordinator.timelock_forwarded.young
 

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # An import that is skipped would take the place of the proofs that there are.
-- name: Take the proofs again where they are no longer young
+- name: Renew old proofs
   ansible.builtin.include_tasks: stop.yml
   when: not timelock_of_coordinator.timelock_forwarded.young
 

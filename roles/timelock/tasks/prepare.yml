@@ -57,7 +57,7 @@
     timelock_of_coordinator.timelock_intent is defined and timelock_of_coordinator.timelock_intent is succeeded
     and not timelock_is_switched
 
-- name: Refuse unless it lies ready on every node
+- name: Check that every node has the staged configuration
   atlasdb.timelock.handover_check:
     that: nodes
     nodes: "{{ timelock_known.plan.nodes_to_stop }}"
@@ -65,7 +65,7 @@
   register: timelock_staged
   when: timelock_is_coordinator
 
-- name: Keep what the node is asked while its service is down
+- name: Keep the node's part in the outage
   ansible.builtin.set_fact:
     timelock_run_of_service: "{{ timelock_known.run }}"
     timelock_is_switched: "{{ timelock_is_switched }}"

@@ -6,7 +6,8 @@
   ansible.builtin.import_tasks: restart.yml
   when: timelock_is_coordinator
 
-- name: Wait until the namespace moves by more than our own calls
+# Waits until the namespace moves by more than our own calls.
+- name: "{{ timelock_title }}"
   atlasdb.timelock.handover_step:
     step: restart_first
     known: "{{ timelock_known }}"

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Of a service in which a step failed.
-- name: Put the service back, or leave it held
+- name: After a failure, put the service back or leave it held
   ansible.builtin.include_tasks: put_back.yml
   run_once: "{{ timelock_asks_one and not timelock_service_failed }}"
   vars:

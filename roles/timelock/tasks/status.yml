@@ -31,7 +31,7 @@
   changed_when: false
   when: timelock_status_file | length > 0
 
-- name: Fail for a state that must never be
+- name: Fail if the state of a service is wrong
   ansible.builtin.fail:
     msg: "{{ (timelock_first_plan | atlasdb.timelock.fleet_status).alarming | join(', ') }}: see above."
   run_once: true
