@@ -37,6 +37,7 @@ class AddressSet:
 
     def __init__(self, named: list):
         """Raises ValueError for what is neither an address nor a network."""
+        named = [text.strip() for text in named]
         self._addresses = {spelled(text) for text in named if "/" not in text}
         self._networks = [ipaddress.ip_network(text, strict=False) for text in named if "/" in text]
 

@@ -2,19 +2,21 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Options of the roles whose values cannot be what they must be. Most are first used while the service is down, so the
-look at a node asks for all of them.
-"""
+"""Checks the values of the roles' options at the plan, since most are first used while the service is down."""
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Callable, Mapping
 from math import isfinite
+from pathlib import Path
 
+from ansible import constants
 from ansible.errors import AnsibleError, AnsibleValueOmittedError
-from ansible.module_utils.common.validation import check_type_int
+from ansible.module_utils.common.validation import check_type_dict, check_type_int, check_type_list
 from ansible.module_utils.parsing.convert_bool import boolean
+from ansible_collections.atlasdb.timelock.plugins.module_utils.addresses import AddressSet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.ansible_errors import do_for
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.waves import sizes_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.printable import printable
@@ -35,7 +37,7 @@ def _is_whole(value) -> bool:
 
 
 def _is_whole_seconds(value) -> bool:
-    """As a module takes it, which the 60.0 of a division is whole for."""
+    """60.0, as a division gives it, counts as whole."""
     try:
         return not isinstance(value, bool) and check_type_int(value) >= 0
     except TypeError:
@@ -49,23 +51,39 @@ def _is_seconds(value) -> bool:
         return False
 
 
+def _above_zero(fits: Callable) -> Callable:
+    """For a limit that nothing can meet at 0."""
+    return lambda value: fits(value) and float(value) > 0
+
+
 def _is_sessions(value) -> bool:
     sessions = value if isinstance(value, list) else [value]
-    return not value or all(isinstance(one, Mapping) for one in sessions)
+    return not value or all(isinstance(one, Mapping) and {*one} == {"user", "application"} for one in sessions)
+
+
+def _is_addresses(value: object) -> bool:
+    try:
+        AddressSet([str(one) for one in check_type_list(value)])
+    except (TypeError, ValueError):
+        return False
+    return True
 
 
 def _is_list(value) -> bool:
-    """Also text with commas, but not that of a list, whose brackets Ansible would take for parts of its elements."""
+    """Text with commas counts too, unless it is in brackets, which Ansible would leave in the elements."""
     return isinstance(value, list) or (isinstance(value, str) and not value.strip().startswith("["))
 
 
 def _is_dictionary(value) -> bool:
-    """Also text that a module takes for one."""
-    return isinstance(value, (Mapping, str))
+    """Text counts too if a module can read it as JSON or as key=value."""
+    try:
+        return value is None or isinstance(value, Mapping) or isinstance(check_type_dict(value), dict)
+    except TypeError:
+        return False
 
 
 def _is_text(value) -> bool:
-    """Also a number, as the unit 42 is one to YAML."""
+    """A number counts too, since YAML reads a name such as 42 as one."""
     return isinstance(value, (str, int, float)) and not isinstance(value, bool)
 
 
@@ -81,7 +99,7 @@ def _is_url(value) -> bool:
 
 
 def _or_nothing(fits: Callable) -> Callable:
-    """Of what the inventory may name and leave empty, which is the default then."""
+    """For an option that may be left empty."""
     return lambda value: value is None or value == "" or fits(value)
 
 
@@ -110,22 +128,25 @@ KINDS = {
             "timelock_side_by_side",
         ),
     ),
-    "a whole number of seconds": (_is_whole_seconds, ("atlasdb_start_timeout", "atlasdb_stop_timeout")),
+    "a whole number of seconds": (_is_whole_seconds, ("atlasdb_stop_timeout",)),
+    "a whole number of seconds above 0": (_above_zero(_is_whole_seconds), ("atlasdb_start_timeout",)),
+    "a number of seconds above 0": (_above_zero(_is_seconds), ("timelock_max_proof_age", "timelock_timeout")),
     "a number of seconds": (
         _is_seconds,
         (
-            "timelock_idle_seconds", "timelock_max_proof_age", "timelock_quiet_seconds", "timelock_session_wait",
-            "timelock_timeout", "timelock_window_limit", "atlasdb_restart_seconds",
+            "atlasdb_restart_seconds", "timelock_idle_seconds", "timelock_quiet_seconds", "timelock_session_wait",
+            "timelock_window_limit",
         ),
     ),
-    "a list of dictionaries": (_is_sessions, ("timelock_ignore_sessions",)),
+    "a list of dictionaries with the keys user and application": (_is_sessions, ("timelock_ignore_sessions",)),
     "a list of numbers from 1 up": (_is_waves, ("timelock_waves",)),
     "a list of ports": (_is_ports, ("atlasdb_service_ports",)),
     "a list": (_is_list, ("atlasdb_config_harmless_keys", "atlasdb_library_paths")),
-    "a list or nothing": (_or_nothing(_is_list), ("timelock_kvs_known_clients",)),
-    _DICTIONARY: (_or_nothing(_is_dictionary), ("atlasdb_kvs_overrides",)),
+    "a list of IP addresses or networks": (_or_nothing(_is_addresses), ("timelock_kvs_known_clients",)),
+    _DICTIONARY: (_is_dictionary, ("atlasdb_kvs_overrides",)),
     _URL: (_or_nothing(_is_url), ("atlasdb_health_url",)),
-    f"one of {', '.join(_MANAGERS)}": (_or_nothing(_MANAGERS.__contains__), ("atlasdb_service_manager",)),
+    f"one of {', '.join(_MANAGERS)}": (_MANAGERS.__contains__, ("atlasdb_service_manager",)),
+    "http or https": (_or_nothing(lambda value: str(value).lower() in ("http", "https")), ("timelock_protocol",)),
     "a folder": (lambda value: _is_text(value) and value != "", ("timelock_report_dir",)),
     _TEXT: (
         _or_nothing(_is_text),
@@ -135,12 +156,21 @@ KINDS = {
             "atlasdb_runtime_config_root", "atlasdb_service_unit", "atlasdb_start_command",
             "atlasdb_stop_command", "atlasdb_version", "timelock_ca_path", "timelock_client_cert",
             "timelock_client_key", "timelock_client_log", "timelock_context_path", "timelock_delegate",
-            "timelock_migration", "timelock_plan_file", "timelock_protocol", "timelock_rename_to",
+            "timelock_migration", "timelock_plan_file", "timelock_rename_to",
             "timelock_server_version", "timelock_status_file", "timelock_take_over_run", "timelock_via",
         ),
     ),
 }  # fmt: skip
-"""What an option must be, in words and as a test, and those that must."""
+"""For each kind of value: its name in messages, its test, and the options of that kind."""
+
+_NOT_NULL = (
+    "atlasdb_after_start_tasks", "atlasdb_before_stop_tasks", "atlasdb_config_path", "atlasdb_version",
+    "timelock_migration", "timelock_plan_file", "timelock_server_version",
+)  # fmt: skip
+"""Options on which a task fails if YAML has nothing after their colon."""
+
+_WRITTEN = ("timelock_plan_file", "timelock_report_dir", "timelock_status_file")
+_NO_INVENTORY = ("group_vars", "host_vars", "vars_plugins")
 
 _DO = "Correct it."
 _AS_JSON = """Correct it. A list or a dictionary is given with -e as JSON: -e '{"NAME": [...]}'."""
@@ -150,21 +180,21 @@ OF_THE_PLAN = (
     "timelock_fresh", "timelock_history_hours", "timelock_lost", "timelock_repair", "timelock_skip_refused",
     "timelock_timeout", "timelock_validate_certs", "timelock_ca_path", "timelock_client_cert", "timelock_client_key",
     "timelock_rename_to", "timelock_server_version", "timelock_take_over_run", "timelock_waves",
-    "timelock_report_dir", "timelock_side_by_side",
+    "timelock_side_by_side", "timelock_protocol", *_WRITTEN,
 )  # fmt: skip
-"""Those that the plan of the whole fleet needs itself."""
+"""The options that the plan of the whole fleet uses itself."""
 
 
 def unread(error: Exception) -> str:
-    """Why a variable cannot be read. Within a template Ansible gives one that is undefined, or has that in it; what is
-    wrong stands behind the error of whoever uses it."""
+    """Why a variable cannot be read. Inside a template, the reason is the cause of an UndefinedError."""
     said = error.__cause__ if isinstance(error, UndefinedError) and error.__cause__ else error
     return printable(" ".join(str(said).split())).rstrip(".")
 
 
 def refuse_options(variables: Mapping, value_of: Callable, only: tuple[str, ...] | None = None) -> None:
-    """Raise Refusal ``inventory-vars-invalid`` for those ``variables`` that are options, and cannot be used;
-    ``value_of`` gives what one says. With ``only``, of no others than these.
+    """Raise Refusal ``inventory-vars-invalid`` if an option among ``variables`` cannot be used.
+
+    ``value_of`` resolves a variable. With ``only``, no other options are checked.
     """
     wrong, do = [], _DO
     for words, (fits, names) in KINDS.items():
@@ -172,15 +202,48 @@ def refuse_options(variables: Mapping, value_of: Callable, only: tuple[str, ...]
             if name not in variables:
                 continue
             try:
-                if not fits(value := value_of(variables[name])):
-                    shown = "" if words in _MAY_HOLD_SECRETS else f"{value!r}, which is "
+                value = value_of(variables[name])
+                if value is None and _needs_value(name, variables, value_of):
+                    wrong.append(f"{name} has no value")
+                    do = "Give it a value, or remove its line."
+                elif not fits(value):
+                    shown = "" if words in _MAY_HOLD_SECRETS or _has_password(value) else f"{value!r}, which is "
                     wrong.append(f"{name} is {shown}not {words}")
                     do = _AS_JSON if words.startswith(("a list", _DICTIONARY)) else do
+                elif name in _WRITTEN and value and _becomes_inventory(str(value), variables, value_of):
+                    wrong.append(f"{name} is {value}, which Ansible would read as part of the inventory")
+                    do = "Name a place outside the inventory's folder, or begin the name with a dot."
             except (AnsibleError, UndefinedError) as error:
-                # Of a node's own options the modules have the defaults.
+                # The modules have defaults for a node's options.
                 if not (isinstance(error, AnsibleValueOmittedError) and name.startswith("atlasdb_")):
                     said = unread(error)
                     wrong.append(f"{name} cannot be read: {said}")
                     do = do_for({"msg": f"template: {said}"})
     if wrong:
         raise Refusal("inventory-vars-invalid", f"{'; '.join(sorted(wrong))}.", do)
+
+
+def _has_password(value: object) -> bool:
+    return "password" in repr(value).lower()
+
+
+def _needs_value(name: str, variables: Mapping, value_of: Callable) -> bool:
+    if name == "timelock_client_log":
+        return "timelock_migration" in variables and value_of(variables["timelock_migration"]) == "automated"
+    return name in _NOT_NULL
+
+
+def _becomes_inventory(path: str, variables: Mapping, value_of: Callable) -> bool:
+    """Whether Ansible would read ``path`` as inventory once it is made. One that exists has not stopped this run."""
+    written = Path(os.path.realpath(os.path.expanduser(path)))
+    if "ansible_inventory_sources" not in variables or os.path.exists(written):
+        return False
+    folders = [os.path.realpath(one) for one in value_of(variables["ansible_inventory_sources"]) if os.path.isdir(one)]
+    inside = [written.relative_to(folder).parts for folder in folders if written.is_relative_to(folder)]
+    return any(not any(map(_is_ignored, names)) for names in inside)
+
+
+def _is_ignored(name: str) -> bool:
+    """Whether Ansible skips this name in the folder of an inventory."""
+    by_pattern = any(re.search(pattern, name) for pattern in constants.INVENTORY_IGNORE_PATTERNS)
+    return by_pattern or name[0] == "." or name in _NO_INVENTORY or name.endswith((*constants.INVENTORY_IGNORE_EXTS,))

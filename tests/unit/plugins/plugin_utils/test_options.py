@@ -79,6 +79,9 @@ def test_no_default_is_refused():
         ("timelock_waves", 3),
         ("atlasdb_version", 0.905),
         ("atlasdb_health_url", None),
+        ("timelock_kvs_known_clients", "10.0.3.17, 10.1.0.0/16"),
+        ("atlasdb_kvs_overrides", "user=dba port=5433"),
+        ("timelock_client_log", None),
     ],
 )
 def test_text_that_says_it_is_as_good(name, value):
@@ -89,7 +92,7 @@ def test_text_that_says_it_is_as_good(name, value):
     (name, option["elements"]) for name, option in documented() if option["type"] == "list"
 ])  # fmt: skip
 def test_one_value_is_as_good_as_a_list_of_one(name, elements):
-    refuse_options({name: {"int": 8080, "dict": {"user": "metrics", "application": ""}}.get(elements, "/a")}, value_of)
+    refuse_options({name: {"int": 8080, "dict": {"user": "metrics", "application": ""}}.get(elements, "::1")}, value_of)
 
 
 @pytest.mark.parametrize(
@@ -115,6 +118,15 @@ def test_one_value_is_as_good_as_a_list_of_one(name, elements):
         ("timelock_waves", [0]),
         ("timelock_report_dir", None),
         ("timelock_report_dir", ""),
+        ("atlasdb_start_timeout", 0),
+        ("timelock_max_proof_age", "0"),
+        ("timelock_timeout", 0),
+        ("timelock_ignore_sessions", [{"user": "metrics"}]),
+        ("timelock_ignore_sessions", {"user": "metrics", "application_name": ""}),
+        ("timelock_kvs_known_clients", ["backup.example.org"]),
+        ("timelock_kvs_known_clients", "10.0.3.17:9042"),
+        ("timelock_protocol", "htps"),
+        ("atlasdb_service_manager", None),
     ],
 )
 def test_what_no_task_could_use_is_refused(name, value):
@@ -132,6 +144,8 @@ def test_what_no_task_could_use_is_refused(name, value):
         ("atlasdb_service_unit", True),
         ("atlasdb_health_url", "localhost:8080/health?token=hunter2"),
         ("atlasdb_kvs_overrides", [{"password": "hunter2"}]),
+        ("atlasdb_kvs_overrides", "dba:hunter2"),
+        ("timelock_ignore_sessions", [{"user": "metrics", "password": "hunter2"}]),
     ],
 )
 def test_what_may_hold_a_secret_is_refused_without_its_value(name, value):
@@ -153,3 +167,27 @@ def test_the_plan_of_the_fleet_is_held_up_by_its_own_options_alone():
     refuse_options({"timelock_window_limit": "10m"}, value_of, OF_THE_PLAN)
     with pytest.raises(Refusal):
         refuse_options({"timelock_timeout": "10m"}, value_of, OF_THE_PLAN)
+
+
+@pytest.mark.parametrize(
+    "name", ["atlasdb_after_start_tasks", "atlasdb_before_stop_tasks", "timelock_client_log", "timelock_plan_file"]
+)
+def test_a_line_without_a_value_is_refused_before_a_task_fails_on_it(name):
+    with pytest.raises(Refusal) as caught:
+        refuse_options({name: None, "timelock_migration": "automated"}, value_of)
+    assert caught.value.found == f"{name} has no value."
+    refuse_options({name: ""}, value_of)
+
+
+@pytest.mark.parametrize("name", ["timelock_plan_file", "timelock_status_file", "timelock_report_dir"])
+def test_nothing_is_made_that_the_next_run_would_read_as_inventory(tmp_path, name):
+    (tmp_path / "prod/earlier").mkdir(parents=True)
+
+    def check(path):
+        sources = [str(tmp_path / "prod"), "localhost,"]
+        refuse_options({name: str(tmp_path / path), "ansible_inventory_sources": sources}, value_of, OF_THE_PLAN)
+
+    for path in ("plan.json", "prod-plan.json", "prod/.plan.json", "prod/.runs/plan.json", "prod/earlier"):
+        check(path)
+    with pytest.raises(Refusal, match="would read as part of the inventory"):
+        check("prod/plan.json")
