@@ -2,9 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Variables that are nearly called like an option of the roles. Ansible says nothing of a variable that nobody reads,
-and a run goes on as if the option had not been given.
-"""
+"""Finds variables whose names are close to an option's. Ansible ignores them without a word."""
 
 from __future__ import annotations
 
@@ -22,17 +20,26 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.variable_places i
 
 OWNERS = ("atlasdb", "timelock")
 LIKE = 0.8
-"""From which likeness on one word is taken for another that is misspelt: 1 is the same."""
+"""Two words that are at least this similar count as one word, misspelt. 1 means equal."""
+
+_LOOSE = "_raw_params"
+"""The variable in which Ansible keeps the words of ``-e`` that have no ``=``."""
+_LOOSE_WORDS = (
+    "Warning: -e has words without NAME=, and Ansible ignores them. Write a file as -e @FILE, a switch as"
+    " -e NAME=true, and a value with spaces as -e \"NAME='two words'\"."
+)
 
 
 def misspelt(places: list[Place]) -> dict[str, tuple[str, str]]:
     """Each variable that is no option and is called like one: that option, and where the variable is given.
 
-    One that another variable uses is somebody's own.
+    One that another variable uses is the user's own. Loose words of ``-e`` are among them, with no option.
     """
     given = unknown(places)
     options = option_names()
     near = {name: option for name in given if (option := _meant(name, options))}
+    if given.get(_LOOSE) == EXTRA:
+        near[_LOOSE] = ""
     own = internal_names() if near else set()
     return {
         name: (option, given[name])
@@ -48,8 +55,8 @@ def unknown(places: list[Place]) -> dict[str, str]:
 
 
 def refuse_misspelt(found: dict[str, tuple[str, str]]) -> Refusal | None:
-    """The Refusal of those that were given for this run alone, which is not meant to go on without them."""
-    given = [f"{name} ({option}?)" for name, (option, where) in found.items() if where == EXTRA]
+    """The Refusal for misspelt options that were given with ``-e``."""
+    given = [f"{name} ({option}?)" for name, (option, where) in found.items() if where == EXTRA and option]
     if not given:
         return None
     return Refusal("inventory-vars-invalid", f"Given with -e, and no option: {', '.join(given)}.", _DO)
@@ -59,8 +66,10 @@ def warnings_of(found: dict[str, tuple[str, str]]) -> list[str]:
     """A line for each of the others: an inventory may have variables of its own, for whatever else it serves."""
     return [
         printable(f"Warning: {name} ({where}) is no option, and is not read. Is {option} meant?")
+        if option
+        else _LOOSE_WORDS
         for name, (option, where) in found.items()
-        if where != EXTRA
+        if where != EXTRA or not option
     ]
 
 
@@ -78,12 +87,24 @@ def option_names() -> set[str]:
 
 def _meant(name: str, options: set[str]) -> str | None:
     """The option that ``name`` is like, with the same beginning or the other one."""
+    letters = name.lower().replace("_", "")
+    if same := [option for option in options if option.replace("_", "") == letters]:
+        return same[0]
     owner, *words = name.lower().replace("-", "_").split("_")
     if not get_close_matches(owner, OWNERS, 1, LIKE):
         return None
+    longer = [option for option in options if [owner, *words] in _shortened(option)]
+    if len(longer) == 1:
+        return longer[0]
     like = {option: _likeness("_".join(words), option.partition("_")[2]) for option in sorted(options)}
     best = max(like, key=lambda option: (like[option], option.startswith(owner)))
     return best if like[best] >= LIKE else None
+
+
+def _shortened(option: str) -> list[list[str]]:
+    """The words of ``option`` with one left out. The last one is left out only if three others remain."""
+    words = option.split("_")
+    return [words[:at] + words[at + 1 :] for at in range(1, len(words) if len(words) > 3 else len(words) - 1)]
 
 
 def _likeness(name: str, other: str) -> float:

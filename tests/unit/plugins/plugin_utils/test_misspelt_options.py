@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import pytest
+from ansible.parsing.splitter import parse_kv
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.misspelt_options import (
     misspelt,
     option_names,
@@ -32,6 +33,12 @@ def given(where=EXTRA, **variables):
         ("TIMELOCK_SKIP_REFUSED", "timelock_skip_refused"),
         ("atlasdb_stop_time_out", "atlasdb_stop_timeout"),
         ("atlasdb_versoin", "atlasdb_version"),
+        ("atlasdb_ports", "atlasdb_service_ports"),
+        ("atlasdb_runtime_path", "atlasdb_runtime_config_path"),
+        ("atlasdb_new_login", "atlasdb_kvs_new_login"),
+        ("timelock_take_over", "timelock_take_over_run"),
+        ("atlas_db_health_url", "atlasdb_health_url"),
+        ("timelockSkipRefused", "timelock_skip_refused"),
         ("timelock_server_user_name", None),
         ("timelock_server_tls_port", None),
         ("atlasdb_rename_to", None),
@@ -61,3 +68,10 @@ def test_what_was_typed_for_this_run_is_refused_and_what_the_inventory_says_is_w
     assert refuse_misspelt(typed).found.endswith("no option: timelock_skip_refusd (timelock_skip_refused?).")
     (warning,) = warnings_of(written)
     assert "timelock_skip_refusd (group orders) is no option" in warning and "timelock_skip_refused" in warning
+
+
+@pytest.mark.parametrize("typed", ["hunter2.yml", "timelock_skip_refused", "timelock_accept_unproven=not hunter2"])
+def test_words_that_ansible_ignores_are_warned_of_and_not_repeated(typed):
+    found = given(**parse_kv(typed))
+    (warning,) = warnings_of(found)
+    assert "-e @FILE" in warning and "hunter2" not in warning and refuse_misspelt(found) is None
