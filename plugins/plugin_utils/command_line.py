@@ -13,9 +13,26 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ansible import constants, context
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.internal_variables import COLLECTION
 
 NAME = "atlasdb.timelock"
 _PLAYBOOK = re.compile(r"(\w+)\.yml\b(.*)", re.DOTALL)
+_ACCESS = {
+    "remote_user": ("--user", "DEFAULT_REMOTE_USER"),
+    "private_key_file": ("--private-key", "DEFAULT_PRIVATE_KEY_FILE"),
+    "connection": ("--connection", "DEFAULT_TRANSPORT"),
+    "ask_pass": ("--ask-pass", "DEFAULT_ASK_PASS"),
+    "connection_password_file": ("--connection-password-file", "CONNECTION_PASSWORD_FILE"),
+    "become": ("--become", "DEFAULT_BECOME"),
+    "become_method": ("--become-method", "DEFAULT_BECOME_METHOD"),
+    "become_user": ("--become-user", None),
+    "become_ask_pass": ("--ask-become-pass", "DEFAULT_BECOME_ASK_PASS"),
+    "become_password_file": ("--become-password-file", "BECOME_PASSWORD_FILE"),
+    "ask_vault_pass": ("--ask-vault-pass", "DEFAULT_ASK_VAULT_PASS"),
+    "vault_password_files": ("--vault-password-file", None),
+    "vault_ids": ("--vault-id", None),
+}
+"""The options that let a run into hosts and vaults, each with the setting that is its default. None holds a secret."""
 
 
 def command_for(do: str) -> str | None:
@@ -26,14 +43,14 @@ def command_for(do: str) -> str | None:
 def typed(do: str, called: Mapping[str, Any]) -> str | None:
     """The same for a run that was ``called`` with these options of ansible-playbook.
 
-    Inventory, limit and files of variables are those of that call. Values that were typed with ``-e`` are left out, as
-    they may be secret.
+    Inventory, limit, login, vaults and files of variables are those of that call. Values that were typed with ``-e``
+    are left out, as they may be secret.
     """
     found = _PLAYBOOK.fullmatch(do)
     if not found:
         return None
     name, options = found.groups()
-    words = ["ansible-playbook", *_inventories(called)]
+    words = ["ansible-playbook", *_inventories(called), *_access(called)]
     words.append(_playbook(name, called.get("args") or ()))
     for given in called.get("extra_vars") or ():
         if given.startswith("@"):
@@ -44,14 +61,26 @@ def typed(do: str, called: Mapping[str, Any]) -> str | None:
 
 
 def command_on(host: str, command: str) -> str:
-    """What to type to have ``command``, which has no more than single quotes, run on a ``host`` of the inventory."""
-    words = ["ansible", *_inventories(context.CLIARGS), host, "-m", "ansible.builtin.raw", "-a"]
+    """What to type to run ``command`` on a ``host`` of the inventory. ``command`` must have no double quotes."""
+    called = context.CLIARGS
+    words = ["ansible", *_inventories(called), *_access(called), host, "-m", "ansible.builtin.raw", "-a"]
     return f'{shlex.join(words)} "{command}"'
 
 
 def _inventories(called: Mapping[str, Any]) -> list[str]:
-    named = [_short(inventory) for inventory in called.get("inventory") or () if inventory not in _as_configured()]
-    return [word for inventory in named for word in ("-i", inventory)]
+    named = list(called.get("inventory") or ())
+    return [] if named == _as_configured() else [word for inventory in named for word in ("-i", _short(inventory))]
+
+
+def _access(called: Mapping[str, Any]) -> list[str]:
+    words = []
+    for key, (option, setting) in _ACCESS.items():
+        given = called.get(key)
+        if not given or (setting and given == getattr(constants, setting)):
+            continue
+        for value in given if isinstance(given, (list, tuple)) else [given]:
+            words += [option] if value is True else [option, _short(value)]
+    return words
 
 
 def _as_configured() -> list[str]:
@@ -60,7 +89,7 @@ def _as_configured() -> list[str]:
 
 
 def _short(path: str) -> str:
-    """``path`` from the working folder, where it lies in there. A list of hosts is none."""
+    """``path`` relative to the working folder, if it is inside it."""
     if not os.path.isabs(path):
         return path
     relative = os.path.relpath(path)
@@ -68,9 +97,9 @@ def _short(path: str) -> str:
 
 
 def _playbook(name: str, called: Iterable[str]) -> str:
-    """The playbook ``name`` beside the one that was called; by the collection's name where none lies there."""
+    """The playbook ``name`` beside the collection's playbook that was called, or else by the collection's name."""
     for playbook in called:
         beside = os.path.join(os.path.dirname(playbook), f"{name}.yml")
-        if playbook.endswith((".yml", ".yaml")) and os.path.isfile(beside):
+        if (COLLECTION / "playbooks" / os.path.basename(playbook)).is_file() and os.path.isfile(beside):
             return beside
     return f"{NAME}.{name}"
