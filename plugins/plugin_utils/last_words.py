@@ -46,7 +46,14 @@ def _say() -> None:
     # The report is written with the verdict, which has said all this.
     if os.path.exists(f"{os.path.splitext(path)[0]}.json"):
         return
-    lines = journal.read(path)
+    try:
+        lines = journal.read(path)
+    except OSError:
+        lines = []
+    if not lines:
+        unknown = f"The run has no journal. To see whether a service is down, type: {command_for('status.yml')}"
+        Display().display(printable(unknown), color=constants.COLOR_WARN)
+        return
     said = last_words(lines, playbook)
     # What is down is said, whatever becomes of the report.
     with contextlib.suppress(Exception):

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils import last_words as module
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.last_words import last_words
 
 SERVES = [{"kind": "serving"}]
@@ -45,3 +46,12 @@ def test_nothing_is_said_where_no_node_is_down():
 def test_an_outage_that_began_in_an_earlier_run_is_not_dated_by_this_one():
     again = [line(1, "o-1", "stop", "begun"), line(2, "o-1", "stop", "unchanged")]
     assert "since an earlier run: o-1" in last_words(again, "migrate.yml")[1]
+
+
+@pytest.mark.parametrize("folder", ["a file", "nothing"])
+def test_a_run_that_could_write_no_journal_says_how_to_see_what_is_down(monkeypatch, tmp_path, capsys, folder):
+    (tmp_path / "a file").touch()
+    monkeypatch.setattr(module, "_NOTE", bytearray(8192))
+    module.note(str(tmp_path / folder / "run.jsonl"), "migrate.yml")
+    module._say()
+    assert "atlasdb.timelock.status" in capsys.readouterr().out
