@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from ..refusal import Refusal
-from .documents import Mapping, Node, Scalar, Sequence
+from .documents import Mapping, Node, Scalar, Sequence, at
 from .known_keys import CASSANDRA_RUNTIME_TYPES, Objection, Refused, objection
 from .store_settings import (
     Options,
@@ -117,7 +117,7 @@ def _listed(block: Mapping, version: str | None) -> _Servers | None:
         return _Servers(untold)
     kind = text_of(found, "type", "servers") if isinstance(found, Mapping) else None
     if not isinstance(found, Mapping) or kind != "cqlCapable":
-        raise Refusal("config-invalid", f"servers is no list, and its type {kind} is none that AtlasDB has.")
+        raise Refusal("config-invalid", f"servers is no list, and AtlasDB does not know its type {kind}{at(found)}.")
     if version and parse_version(version) < TWO_LISTS:
         return _Servers(
             texts_of(found, "hosts", "servers"),
@@ -135,8 +135,10 @@ def _split(block: Mapping, key: str, usual: str) -> tuple:
     none.
     """
     found = block.get(key)
+    if whole := _untold(block, key, "hosts"):
+        return whole, usual
     if found is not None and not isinstance(found, Sequence):
-        raise Refusal("config-invalid", f"{key} is not a list.")
+        raise Refusal("config-invalid", f"{key} is not a list{at(found)}.")
     pairs = [_server(item, key) for item in found.items] if found else []
     untold = next((host for host, _port in pairs if isinstance(host, Problem)), None)
     if untold:
@@ -158,7 +160,7 @@ def _server(item: Node, key: str) -> tuple:
         return (entry, entry) if "}" in port else (host, port)
     found = _SERVER.match(entry.strip())
     if not found:
-        problem = Problem("config-invalid", f"{entry} among {key} is not a host with its port, as AtlasDB wants it.")
+        problem = Problem("config-invalid", f"{entry} among {key} is not a host with its port{at(item)}.")
         return problem, problem
     return found[1].strip("[]"), str(int(found[2]))
 

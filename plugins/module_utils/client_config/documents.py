@@ -150,6 +150,11 @@ def is_null(node: Node) -> bool:
     return isinstance(node, Scalar) and node.plain and node.tag is None and node.value in _NULLS
 
 
+def is_placeholder(node: Node | None) -> bool:
+    """Whether the whole of ``node`` is one placeholder, which the service may replace with a list."""
+    return isinstance(node, Scalar) and bool(_PLACEHOLDER.fullmatch(node.value))
+
+
 def at(node: Node | None) -> str:
     """Where ``node`` stands, as the end of a sentence without its full stop."""
     return f" ({node.place})" if node is not None and node.place else ""

@@ -11,8 +11,9 @@ from dataclasses import dataclass, field
 
 from ..node.names import HOLD_FIRST_LINE
 from ..refusal import Refusal
+from ..timelock.servers import majority
 from .blocks import Block, find_install, find_runtime
-from .documents import BOM, Mapping, parse
+from .documents import BOM, Mapping, is_placeholder, parse
 from .java_options import as_run, explained, objections_to_options
 from .known_keys import INSTALL, RUNTIME, objections
 from .logins import login_of
@@ -54,6 +55,7 @@ class ClientConfig:
     problem that says why. ``harmless_keys`` would be problems, were it not for the operator's word. ``quorum``: so many
     nodes must be up before one of them gives out timestamps. ``punch_interval``: ``punchIntervalMillis`` as it is
     written there, or None. ``problems`` hold no secret.
+    ``leader_count`` and ``quorum`` are 0 if placeholders hide them.
     """
 
     mode: str | None = None
@@ -194,9 +196,9 @@ def _runtime(found: dict, document, runtime_text, name, runtime_root) -> Mapping
 
 
 def _quorum(leader: Mapping, leader_count: int) -> int:
-    """The ``quorumSize`` of a leader block, below which it elects nobody: over half of its leaders (LeaderConfig)."""
+    """The ``quorumSize`` of a leader block, or else a majority of its leaders (LeaderConfig); 0 if neither is known."""
     said = text_of(leader, "quorumSize", "leader.quorumSize") or ""
-    return int(said) if said.isdecimal() and said.isascii() else leader_count // 2 + 1
+    return int(said) if said.isdecimal() and said.isascii() else leader_count and majority(leader_count)
 
 
 def _mode(found: dict, install: Mapping, runtime: Mapping | None, version: str | None) -> str:
@@ -226,8 +228,9 @@ def _mode(found: dict, install: Mapping, runtime: Mapping | None, version: str |
         "timelockRuntime stands beside another source of timestamps.",
     )
     if leader is not None:
-        found["leader_count"] = len(set(texts_of(leader, "leaders", "leader")))
-        objects(found["leader_count"] == 0, "The leader block names no leaders.")
+        leaders = set(texts_of(leader, "leaders", "leader"))
+        objects(not leaders, "The leader block names no leaders.")
+        found["leader_count"] = 0 if is_placeholder(leader.get("leaders")) else len(leaders)
         found["quorum"] = _quorum(leader, found["leader_count"])
         return LEADER
     if remote:

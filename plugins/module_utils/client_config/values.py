@@ -12,7 +12,7 @@ from __future__ import annotations
 import re
 
 from ..refusal import Refusal
-from .documents import Mapping, Scalar, Sequence, at, resolved
+from .documents import Mapping, Scalar, Sequence, at, is_placeholder, resolved
 
 _TRUE = ("true", "True", "TRUE", "yes", "Yes", "YES", "on", "On", "ON")
 _FALSE = ("false", "False", "FALSE", "no", "No", "NO", "off", "Off", "OFF")
@@ -43,10 +43,12 @@ def text_of(block: Mapping, key: str, name: str) -> str | None:
 
 
 def texts_of(block: Mapping, key: str, name: str) -> list:
-    """The list of single values under ``key``, empty where it is absent."""
+    """The list of single values under ``key``, empty where it is absent. A placeholder for it is its one item."""
     value = block.get(key)
     if value is None:
         return []
+    if isinstance(value, Scalar) and is_placeholder(value):
+        return [value.value]
     items = [resolved(item) for item in value.items] if isinstance(value, Sequence) else [None]
     if not all(isinstance(item, Scalar) for item in items):
         raise Refusal("config-invalid", f"{key} in {name} is not a list of single values{at(value)}.")

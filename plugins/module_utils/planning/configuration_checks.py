@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from ..bound import ACTIVE
+from ..client_config.reading import LEADER
 from ..refusal import Refusal
 from ..timelock.servers import in_common, in_order
 from .facts import HELD, MIGRATE, TIMELOCK, Course, Node, Record, Service
@@ -74,8 +75,20 @@ def leaders_are_nodes(service: Service, course: Course) -> list:
         return []
     counts = [node.config["shared"].get("leader_count", 0) for node in service.read]
     if max(counts, default=0) <= len(service.nodes):
-        return []
+        return _uncounted_leaders(service)
     found = f"The leader block of {service.name} names {max(counts)} nodes, and the inventory {len(service.nodes)}."
+    return [service.request.unless_accepted(Refusal("inventory-node-missing", found))]
+
+
+def _uncounted_leaders(service: Service) -> list:
+    """If the list of leaders is a placeholder, only its quorum can be compared with the inventory."""
+    configs = [node.config for node in service.read if node.own_mode == LEADER]
+    quorums = [config["quorum"] for config in configs if config["shared"].get("leader_count") == 0]
+    if not quorums:
+        return []
+    if max(quorums) <= len(service.nodes):
+        return ["not checked: whether the inventory has every node. The list in the leader block is a placeholder"]
+    found = f"The leader block of {service.name} needs {max(quorums)} nodes. The inventory has {len(service.nodes)}."
     return [service.request.unless_accepted(Refusal("inventory-node-missing", found))]
 
 

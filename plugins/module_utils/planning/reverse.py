@@ -55,8 +55,8 @@ def is_back(service: Service) -> bool:
 
 
 def quorum(service: Service) -> int:
-    """So many nodes must be up together before one of them leads and gives out timestamps."""
-    return max(node.config.get("quorum", 1) for node in service.nodes)
+    """So many nodes must be up together before one of them leads and gives out timestamps; all, if unknown."""
+    return max(node.config.get("quorum", 1) or len(service.nodes) for node in service.nodes)
 
 
 def _on_record(service: Service) -> str | None:

@@ -70,6 +70,12 @@ def test_as_many_nodes_are_started_first_as_elect_a_leader_together():
     assert plan(made, MIGRATED)[1]["start_first"] == ["orders-1", "orders-2"]
 
 
+def test_all_nodes_are_started_together_if_placeholders_hide_the_quorum():
+    made = nodes("timelock", "timelock", "timelock")
+    made[0]["look"]["config"]["quorum"] = 0
+    assert plan(made, MIGRATED)[1]["start_first"] == ["orders-1", "orders-2", "orders-3"]
+
+
 def test_timestamps_of_timelock_above_the_backup_are_no_contradiction():
     witness = [{"source": "punch table", "number": BACKUP + 7}]
     assert codes(plan(nodes("timelock"), {**MIGRATED, "corroboration": witness})) == []

@@ -1,0 +1,30 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Slips that the plan names, with advice that fits their cause."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
+
+
+def plan(change, **settings):
+    """The plan of three nodes, after ``change`` has altered the look at each."""
+    nodes = [fleets.node(number) for number in (1, 2, 3)]
+    for node in nodes:
+        change(node["look"])
+    planned = plan_fleet(nodes, {"orders": fleets.store()}, fleets.TIMELOCK, fleets.settings(**settings))
+    return planned["services"]["orders"]
+
+
+@pytest.mark.parametrize(("quorum", "codes"), [(0, []), (3, []), (4, ["inventory-node-missing"])])
+def test_leaders_behind_a_placeholder_are_judged_by_their_quorum(quorum, codes):
+    def hide(look):
+        look["config"]["quorum"], look["config"]["shared"]["leader_count"] = quorum, 0
+
+    service = plan(hide)
+    assert [refusal["code"] for refusal in service["refusals"]] == codes
+    assert any("whether the inventory has every node" in note for note in service["notes"]) == (not codes)
