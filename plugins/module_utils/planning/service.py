@@ -55,6 +55,7 @@ def plan_service(service: Service, inventory_refusals: Iterable[Refusal]) -> dic
         refusals = []
     notes = [finding for finding in findings if isinstance(finding, str)]
     notes += node_checks.not_yet_down(service) + timelock_checks.silent_servers(service)
+    notes += timelock_checks.short_list(service)
     todo = REFUSED if refusals else course.todo
     if todo == NEW:
         notes.append(new_service.NOTE)

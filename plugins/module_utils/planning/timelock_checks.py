@@ -13,6 +13,7 @@ from ..bound import INVALIDATED
 from ..journal import CHANGED, EFFECTS
 from ..node.switching import PUT_BACK
 from ..refusal import Refusal
+from ..server.configuration import SMALLEST_CLUSTER
 from ..timelock.servers import in_common
 from .configuration_checks import is_of_later_run
 from .facts import HELD, OF_TIMELOCK, TIMELOCK, Course, Node, Record, Service
@@ -120,6 +121,17 @@ def silent_servers(service: Service) -> list:
         return []
     do = "does" if len(silent) == 1 else "do"
     return [f"{OF_TIMELOCK}{len(silent)} of {len(listed)} servers {do} not answer: {'; '.join(silent)}"]
+
+
+def short_list(service: Service) -> list:
+    """A note if fewer servers are listed than a cluster has. The servers do not tell the plan who else there is."""
+    count = len(service.request.servers)
+    if not 0 < count < SMALLEST_CLUSTER:
+        return []
+    return [
+        f"{OF_TIMELOCK}only {count} {'server is' if count == 1 else 'servers are'} listed, and a cluster has"
+        f" {SMALLEST_CLUSTER} or more. List them all: the nodes get no timestamps while an unlisted server leads"
+    ]
 
 
 def ready(service: Service, _course: Course) -> list:

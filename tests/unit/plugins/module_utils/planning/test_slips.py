@@ -28,3 +28,11 @@ def test_leaders_behind_a_placeholder_are_judged_by_their_quorum(quorum, codes):
     service = plan(hide)
     assert [refusal["code"] for refusal in service["refusals"]] == codes
     assert any("whether the inventory has every node" in note for note in service["notes"]) == (not codes)
+
+
+@pytest.mark.parametrize("count", [1, 2, 3])
+def test_a_list_with_fewer_servers_than_a_cluster_has_is_noted(count):
+    listed = fleets.SERVERS[:count]
+    service = plan(lambda look: look.update(servers=listed), servers=listed)
+    assert service["todo"] == "migrate"
+    assert any(note.startswith(f"TimeLock: only {count} server") for note in service["notes"]) == (count < 3)
