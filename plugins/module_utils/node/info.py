@@ -83,9 +83,10 @@ def _require_commands(service: Service) -> None:
     ):
         # As it is run: in the root folder.
         if not shutil.which(os.path.join("/", program) if "/" in program else program):
-            # Who has written it for a shell may have set a password in front of it.
+            # A command for a shell may begin with PASSWORD=secret.
             name = program.partition("=")[0]
-            raise Refusal("probe-blind", f"{name} cannot be run on this node.", f"Correct atlasdb_{option}.")
+            do = f"Correct atlasdb_{option}. If it needs a shell, write it as /bin/sh -c 'COMMAND'."
+            raise Refusal("probe-blind", f"{name} cannot be run on this node.", do)
 
 
 def _holds(node: Node, marker: dict, seen: Look) -> bool:

@@ -123,6 +123,10 @@ def _is_stale(process: Process, written: int, folder: str, processes: Processes)
     return younger and not processes.touches(process.pid, folder)
 
 
+_OF_A_SHELL = re.compile(r"(&&?|\|\|?|<)|\w+(;)|[0-9&]?(>)\S*|(\$\(|`)\S*")
+"""An argument that only a shell understands. The one group that matches is its sign."""
+
+
 class PidCommand(Manager):
     def __init__(self, service: Service, processes: Processes):
         self.start = service.start_command
@@ -132,6 +136,20 @@ class PidCommand(Manager):
 
     def state(self, remembered: dict | None) -> State:
         return state_of([self._pid_file], os.path.dirname(self._pid_file), self._processes, remembered)
+
+    def after_stop(self) -> dict:
+        return {**super().after_stop(), "why_not_startable": self._wrong_command()}
+
+    def _wrong_command(self) -> dict | None:
+        for option, arguments in (("atlasdb_start_command", self.start), ("atlasdb_stop_command", self.stop)):
+            if found := next(filter(None, map(_OF_A_SHELL.fullmatch, arguments)), None):
+                return {
+                    "found": f"{option} has {''.join(found.groups(''))} in it, and is run without a shell.",
+                    "do": "Write it as /bin/sh -c 'COMMAND'.",
+                }
+        if self.start == self.stop:
+            return {"found": "atlasdb_start_command and atlasdb_stop_command are the same.", "do": "Correct one."}
+        return None
 
 
 SCRIPTS = "/etc/init.d"

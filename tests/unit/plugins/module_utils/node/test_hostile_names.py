@@ -152,3 +152,20 @@ def test_of_a_command_that_cannot_be_used_no_password_is_told(option, command):
     with pytest.raises(Refusal) as caught:
         info._require_commands(Service.from_options("orders", _options("command", "x", **commands)))
     assert option in str(caught.value) and "hunter2" not in str(caught.value)
+
+
+@pytest.mark.parametrize(
+    ("start", "stop", "found"),
+    [
+        ("sleep 1 && start", "stop", "atlasdb_start_command has && in it"),
+        ("sleep 1; start", "stop", "has ; in it"),
+        ("java -jar a.jar >/hunter2 2>&1 &", "stop", "has > in it"),
+        ("start", "kill $(cat /run/x)", "atlasdb_stop_command has $( in it"),
+        ("orders stop", "orders  stop", "are the same"),
+        ("/bin/sh -c 'cd /opt && start > log &'", "stop --url=a&b --password=a>b;", None),
+    ],
+)
+def test_commands_that_would_fail_in_the_outage_are_named_before(start, stop, found):
+    service = Service.from_options("orders", _options("command", "x", start_command=start, stop_command=stop))
+    why = MANAGERS["command"](service, SimpleNamespace()).after_stop()["why_not_startable"]
+    assert (found in why["found"] and "hunter2" not in str(why)) if found else why is None
