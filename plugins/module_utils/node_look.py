@@ -18,7 +18,7 @@ from .client_config.reversal import Former, to_embedded
 from .client_config.server_list import to_servers
 from .client_config.store_settings import Problem
 from .client_config.templated import templated
-from .client_config.transform import SSL_OPTIONS, TimelockBlock, Transformed, to_timelock
+from .client_config.transform import SSL_OPTIONS, TimelockBlock, Transformed, tls_problems, to_timelock
 from .refusal import CODES, Refusal
 
 
@@ -62,12 +62,14 @@ class NodeConfig:
 
     @staticmethod
     def _refuse_unreadable(files: dict) -> None:
-        for found in (files["install"], files["runtime"]):
+        for which, variable in (("install", "atlasdb_config_path"), ("runtime", "atlasdb_runtime_config_path")):
+            found = files[which]
             if found is None:
                 continue
             if not found["exists"] or found["content_b64"] is None:
                 why = found.get("error") or f"{found['path']} does not exist, or cannot be read."
-                raise Refusal("config-missing", why)
+                do = f"Correct {variable}. If it is right, let Ansible read the file: set ansible_become."
+                raise Refusal("config-missing", why, do)
             if found["is_symlink"] or found["is_mount"]:
                 what = "a symbolic link" if found["is_symlink"] else "a mount point"
                 raise Refusal("hold-impossible", f"{found['path']} is {what}.")
@@ -188,6 +190,9 @@ def describe(probe: dict, options: dict, rendered: str | None = None) -> dict:
         to_move = leaving == (config.mode == TIMELOCK)
         if probe["why_not_startable"] and to_move:
             look["problems"].append({"code": "probe-blind", **probe["why_not_startable"]})
+        if options["timelock"] and to_move and not leaving:
+            path = probe["files"]["install"]["path"]
+            look["problems"] += [_problem(problem, path) for problem in tls_problems(options["timelock"]["ssl"])]
         if options["timelock"] and not config.problems and to_move:
             planned = node.transformed(embedded=reverse, namespace=namespace)
             files = planned.changed_files

@@ -17,6 +17,8 @@ from .values import text_read
 _TLS = ("ca_path", "client_cert", "client_key", "validate_certs")
 _TRUE = ("true", "yes", "on", "1", "y", "t")
 """What Ansible takes as true."""
+_FALSE = ("false", "no", "off", "0", "n", "f")
+_CORRECT = "Correct atlasdb_kvs_overrides."
 _PORT = re.compile(r"[0-9]{1,5}\Z")
 _QUOTED_NUMBER = re.compile(r"\s*\+?[0-9]{1,9}\s*\Z", re.ASCII)
 PLACEHOLDER = re.compile(r"\$\{[^}]*\}")
@@ -138,16 +140,19 @@ class Options:
 
         ``called`` has AtlasDB's own names for options that are named otherwise.
         """
-        unknown = sorted(set(overrides) - {*self.names, *_TLS, "host", NAMESPACE})
+        unknown = sorted(set(map(str, overrides)) - {*self.names, *_TLS, "host", NAMESPACE})
         if unknown:
             found = f"No option of the key-value service is called {', '.join(unknown)}."
-            return StoreAddress(None, [Problem("config-invalid", found, "Correct atlasdb_kvs_overrides.")])
+            do = f"{_CORRECT} It may have {', '.join(sorted({*self.names, *_TLS, NAMESPACE}))}."
+            return StoreAddress(None, [Problem("config-invalid", found, do)])
         given = given_of(overrides)
+        if wrong := self._wrong_overrides(given):
+            return StoreAddress(None, [Problem("config-invalid", found, _CORRECT) for found in wrong])
         kvs = {**said, **{key: value for key, value in given.items() if key != NAMESPACE}}
         untold = [value for value in kvs.values() if isinstance(value, Problem)]
         names = {**{key: name for key, (_block, name) in self.needed.items()}, **(called or {})}
         encrypted = _encrypted({key: value for key, value in said.items() if key not in given}, names)
-        problems = list(dict.fromkeys([*untold, *encrypted, *self._missing(kvs), *self._wrong_ports(kvs, given)]))
+        problems = list(dict.fromkeys([*untold, *encrypted, *self._missing(kvs), *self._wrong_ports(kvs)]))
         if problems:
             return StoreAddress(None, problems, objections)
         return StoreAddress({"type": self.kind, **kvs, **{port: int(kvs[port]) for port in self.ports}}, [], objections)
@@ -159,9 +164,23 @@ class Options:
             if kvs[key] in (None, "", [], [""])
         ]
 
-    def _wrong_ports(self, kvs: dict, given: dict) -> list:
-        placeholders = [_no_port(given[name]) for name in self.ports if is_unresolved(given.get(name))]
-        return placeholders + [problem for problem in (wrong_port(kvs[name]) for name in self.ports) if problem]
+    def _wrong_ports(self, kvs: dict) -> list:
+        return [problem for problem in (wrong_port(kvs[name]) for name in self.ports) if problem]
+
+    def _wrong_overrides(self, given: dict) -> list[str]:
+        """A sentence for each value that no module would take. Hosts and logins may hold a password."""
+        wrong = {}
+        for key, value in given.items():
+            is_login = isinstance(value, dict) and {*value} == {"username", "password"}
+            if key in self.ports and (is_unresolved(value) or wrong_port(value)):
+                wrong[key] = f"is {value}, which is not a number from 1 to 65535"
+            elif key in ("tls", "validate_certs", "verify_names") and str(value).lower() not in _TRUE + _FALSE:
+                wrong[key] = f"is {value}, which is neither true nor false"
+            elif key == "hosts" and any("://" in host or "@" in host[1:] for host in value):
+                wrong[key] = "has a URL or a login, and takes only names or addresses"
+            elif key == "service_login" and not is_login:
+                wrong[key] = "must have username and password, and nothing else"
+        return [f"{key} in atlasdb_kvs_overrides {found}." for key, found in wrong.items()]
 
 
 def _encrypted(said: dict, names: dict[str, str]) -> list:
@@ -190,8 +209,4 @@ def wrong_port(port: str | int | Problem) -> Problem | None:
     """What speaks against ``port``, if it is none. One that nobody knows yet may be one."""
     if isinstance(port, Problem) or is_unresolved(port) or (_PORT.match(str(port)) and 0 < int(port) < 65536):
         return None
-    return _no_port(port)
-
-
-def _no_port(port: object) -> Problem:
-    return Problem("config-invalid", f"The port {port} of the key-value service is not one.")
+    return Problem("config-invalid", f"The port {port} of the key-value service is not a number from 1 to 65535.")

@@ -11,6 +11,7 @@ import re
 from dataclasses import dataclass, field
 
 from ..refusal import Refusal
+from ..timelock.servers import how_to_list, listed_as
 from .blocks import Block, find_install, find_runtime
 from .documents import Document, Mapping, parse
 from .edits import edited
@@ -20,6 +21,7 @@ from .plans import Plan, unsafe
 from .proofs import proved
 from .reading import RUNTIME_FILE, is_hold
 from .redaction import masked
+from .store_settings import Problem, is_unresolved
 from .values import mapping_of, text_of, texts_of
 from .versions import INSTALL_WITH_CLIENT, RUNTIME, shape_for
 
@@ -31,6 +33,7 @@ SSL_OPTIONS = {
     "key_store_type": "keyStoreType",
     "key_store_key_alias": "keyStoreKeyAlias",
 }
+_STORE_TYPES = ("JKS", "PEM", "PKCS12", "PUPPET")
 
 EMBEDDED_BLOCKS = ("leader", "timestamp", "lock")
 _BASE_URL = re.compile(r"https?://[^\s/?#@]+(?:/[^\s?#]*[^\s?#/])?\Z")
@@ -180,13 +183,10 @@ def _servers_list(timelock: TimelockBlock) -> dict:
     servers = list(timelock.servers)
     if not servers:
         raise Refusal("inventory-empty", "There is no TimeLock server to write into the configuration.")
-    for server in servers:
+    for number, server in enumerate(servers, start=1):
         if not _BASE_URL.match(server):
-            raise Refusal(
-                "timelock-not-timelock",
-                f"{server} is not a base URL.",
-                "Write http(s)://host:port/context, no slash at the end.",
-            )
+            found = f"{listed_as(number, server)} is not a base URL."
+            raise Refusal("timelock-not-timelock", found, how_to_list(server))
     ssl = {key: value for key, value in timelock.ssl.items() if value is not None}
     unknown = sorted(set(ssl) - set(SSL_OPTIONS))
     if unknown:
@@ -199,11 +199,29 @@ def _servers_list(timelock: TimelockBlock) -> dict:
     needy = [key for key in ("key_store_password", "key_store_key_alias") if ssl.get(key)]
     if needy and not ssl.get("key_store_path"):
         found = f"There is {SSL_OPTIONS[needy[0]]}, but no {SSL_OPTIONS['key_store_path']}."
-        raise Refusal("config-tls-missing", found)
+        raise Refusal("config-tls-missing", found, "Name the key store in timelock_client_ssl, or remove that key.")
     return {
         "servers": servers,
         "sslConfiguration": {SSL_OPTIONS[key]: str(ssl[key]) for key in SSL_OPTIONS if key in ssl},
     }
+
+
+def tls_problems(ssl: dict) -> list[Problem]:
+    """Why a client would not start with ``ssl``, which has AtlasDB's own keys (SslConfiguration.java)."""
+    said = {option: str(ssl.get(key) or "") for option, key in SSL_OPTIONS.items()}
+    wrong = {}
+    for kind, path in (("trust_store_type", "trust_store_path"), ("key_store_type", "key_store_path")):
+        if said[kind] not in ("", *_STORE_TYPES) and not is_unresolved(said[kind]):
+            wrong[kind] = f"is {said[kind]}", f"Write one of {', '.join(_STORE_TYPES)}."
+        if said[path].startswith("~"):
+            wrong[path] = f"is {said[path]}, and Java does not expand ~", "Write the whole path."
+    is_jks = said["key_store_type"] == "JKS" if said["key_store_type"] else said["key_store_path"].endswith(".jks")
+    if said["key_store_path"] and is_jks and not said["key_store_password"]:
+        wrong["key_store_password"] = "is missing, and a JKS key store needs it", "Add it, from a vault."
+    return [
+        Problem("config-tls-missing", f"{SSL_OPTIONS[option]} in timelock_client_ssl {found}.", do)
+        for option, (found, do) in wrong.items()
+    ]
 
 
 def _check_same(existing, wanted: dict, where: str) -> None:

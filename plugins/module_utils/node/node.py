@@ -36,10 +36,10 @@ class Node:
         service = Service.from_options(parameters["service_name"], parameters["service"])
         processes = Processes()
         manager = manager_of(service, processes)
-        runtime = parameters["runtime_path"]
+        runtime = parameters["runtime_path"] if parameters["runtime_path"] != parameters["path"] else None
         return cls(
-            install=_beside(parameters["path"]),
-            runtime=_beside(runtime) if runtime and runtime != parameters["path"] else None,
+            install=_beside(parameters["path"], "atlasdb_config_path"),
+            runtime=_beside(runtime, "atlasdb_runtime_config_path") if runtime else None,
             service=service,
             manager=manager,
             processes=processes,
@@ -47,10 +47,11 @@ class Node:
         )
 
 
-def _beside(path: str) -> Beside:
+def _beside(path: str, variable: str) -> Beside:
+    do = f"Correct {variable}."
     if not os.path.isabs(path):
-        raise Refusal("config-missing", f"{path!r} is not an absolute path.")
+        raise Refusal("config-missing", f"{path!r} is not an absolute path.", do)
     if not path.isprintable():
         # It would be more than one line of the hold, and of the unit's drop-in.
-        raise Refusal("config-missing", f"{path!r} has characters that no path of a configuration has.")
+        raise Refusal("config-missing", f"{path!r} has characters that no path of a configuration has.", do)
     return Beside(os.path.normpath(path))

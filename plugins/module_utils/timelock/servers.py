@@ -71,32 +71,36 @@ def parse_servers(urls: list) -> tuple[Server, ...]:
         try:
             server = parse_server(url)
         except ValueError as error:
-            which = f"Server {number} of the list{_shown(url)}"
-            raise Refusal(
-                "timelock-not-timelock",
-                f"{which} cannot be asked: {error}.",
-                f"List it as {_FORM}.",
-            ) from None
+            found = f"{listed_as(number, url)} cannot be asked: {error}."
+            raise Refusal("timelock-not-timelock", found, how_to_list(url)) from None
         if server in servers:
             raise Refusal("timelock-clusters-differ", f"{server.url} is listed twice.", "List each server once.")
         servers.append(server)
     return tuple(servers)
 
 
-def _shown(url: object) -> str:
-    """What is listed, unless it may hold a password."""
-    return f", {url}," if isinstance(url, str) and not {*"@?#"}.intersection(url) else ""
+def listed_as(number: int, url: object) -> str:
+    """What a message calls an entry of the list. Its text is left out if it may hold a password."""
+    shown = f", {url}," if isinstance(url, str) and not {*"@?#"}.intersection(url) else ""
+    return f"Server {number} of the list{shown}"
+
+
+def how_to_list(url: object) -> str:
+    """The advice for an entry that is no server's URL."""
+    if isinstance(url, str) and re.search(r"""\A\[(?:http|["'])|\S[\s;]+\S""", url):
+        return "Write timelock_server_urls as URL,URL,URL, without brackets or quotes, or as a list in YAML."
+    return f"List it as {_FORM}."
 
 
 def in_order(urls: list) -> list:
-    """The URLs of servers such that two lists of the same ones are the same: sorted, and without a slash at the end."""
+    """The URLs in a form for comparing lists: sorted, and without a slash at the end."""
     return sorted(url.rstrip("/") for url in urls)
 
 
 def in_common(urls: list, others: list) -> set:
     """HOST, PORT and context path of the servers that two lists of URLs have both, however they are spelt.
 
-    What cannot be asked is in neither; whether it is asked with TLS makes no other server of it.
+    Entries that are no URL are left out. The scheme does not count.
     """
     return _places(urls) & _places(others)
 

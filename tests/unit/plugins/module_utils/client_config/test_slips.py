@@ -8,7 +8,13 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
-from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import TimelockBlock, to_timelock
+from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import (
+    TimelockBlock,
+    tls_problems,
+    to_timelock,
+)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node_look import describe
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
 TRUST = {"trust_store_path": "/trust.jks"}
 POSTGRES = """atlasdb:
@@ -41,3 +47,55 @@ def test_a_placeholder_for_a_whole_list_of_hosts_is_settled_by_the_inventory():
     (problem,) = read_config(CASSANDRA).problems
     assert "give hosts with atlasdb_kvs_overrides" in problem.do
     assert read_config(CASSANDRA, overrides={"hosts": ["db"]}).kvs["hosts"] == ["db"]
+
+
+@pytest.mark.parametrize(
+    ("text", "key", "value"),
+    [
+        (POSTGRES, "port", "x"),
+        (POSTGRES, "validate_certs", "maybe"),
+        (POSTGRES, "hosts", "postgres://dba:hunter2@db/orders"),
+        (CASSANDRA, "tls", "required"),
+        (CASSANDRA, "service_login", {"user": "orders", "password": "hunter2"}),
+    ],
+)
+def test_a_wrong_override_is_not_blamed_on_the_nodes_file(text, key, value):
+    (problem,) = read_config(text, overrides={key: value}).problems
+    assert problem[1].startswith(f"{key} in atlasdb_kvs_overrides ") and "hunter2" not in problem[1]
+    assert problem.do == "Correct atlasdb_kvs_overrides."
+
+
+@pytest.mark.parametrize(
+    ("server", "do"),
+    [
+        ("https://ops:hunter2@tl:8421", "https://HOST:PORT"),
+        ('["https://tl:8421"', "URL,URL,URL"),
+        ("https://tl-1:8421 https://tl-2:8421", "URL,URL,URL"),
+    ],
+)
+def test_a_server_that_is_no_url_is_refused_with_the_right_form_and_without_a_password(server, do):
+    with pytest.raises(Refusal) as caught:
+        to_timelock(POSTGRES, None, version="0.905.0", timelock=TimelockBlock([server], TRUST))
+    assert do in caught.value.do and "hunter2" not in str(caught.value)
+
+
+@pytest.mark.parametrize(
+    ("ssl", "keys"),
+    [
+        ({"trustStoreType": "P12", "keyStoreType": "pem"}, ["trustStoreType", "keyStoreType"]),
+        ({"trustStorePath": "~/trust.jks"}, ["trustStorePath"]),
+        ({"keyStorePath": "/key.jks", "keyStorePassword": None}, ["keyStorePassword"]),
+        ({"keyStorePath": "/key", "keyStoreType": "JKS"}, ["keyStorePassword"]),
+        ({"keyStorePath": "/key.jks", "keyStorePassword": "secret", "trustStoreType": "PEM"}, []),
+        ({"keyStorePath": "/key.pem", "trustStoreType": "${TYPE}"}, []),
+    ],
+)
+def test_tls_settings_with_which_no_client_starts_are_named(ssl, keys):
+    assert [found.split()[0] for _code, found in tls_problems(ssl)] == keys
+
+
+def test_a_missing_runtime_file_is_blamed_on_its_own_variable():
+    install = {"exists": True, "content_b64": "", "is_symlink": False, "is_mount": False, "writable": {"ok": True}}
+    files = {"install": install, "runtime": {"exists": False, "path": "/runtime.yml"}}
+    (problem,) = describe({"hold": None, "files": files}, {})["problems"]
+    assert problem["do"].startswith("Correct atlasdb_runtime_config_path.")
