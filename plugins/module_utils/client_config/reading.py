@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass, field
 
-from ..node.names import HOLD_FIRST_LINE
+from ..node.names import is_hold
 from ..refusal import Refusal
 from ..timelock.servers import majority
 from .blocks import Block, find_install, find_runtime
-from .documents import BOM, Mapping, is_placeholder, parse
+from .documents import Mapping, is_placeholder, parse
 from .java_options import as_run, explained, objections_to_options
 from .known_keys import INSTALL, RUNTIME, objections
 from .logins import login_of
@@ -115,7 +115,7 @@ def read_config(
     that would be refused. ``java_options`` are the names of those that the running service has. ``names`` is what
     problems call the two files.
     """
-    if is_hold(install_text):
+    if is_hold(install_text.encode(errors="replace")):
         return ClientConfig(mode=HELD)
     found = {"problems": []}
     try:
@@ -140,11 +140,6 @@ def read_config(
         names=names,
     )
     return explained(config, of_files, java_options)
-
-
-def is_hold(text: str) -> bool:
-    """Whether ``text`` is what this collection puts in place of a held node's configuration."""
-    return text[len(BOM) if text.startswith(BOM) else 0 :].split("\n", 1)[0].rstrip() == HOLD_FIRST_LINE
 
 
 def _read(

@@ -10,6 +10,7 @@ import difflib
 import re
 from dataclasses import dataclass, field
 
+from ..node.names import is_hold
 from ..refusal import Refusal
 from ..timelock.servers import how_to_list, listed_as
 from .blocks import Block, find_install, find_runtime
@@ -19,7 +20,7 @@ from .logins import NewLogin, put_login
 from .namespaces import namespace_of
 from .plans import Plan, unsafe
 from .proofs import proved
-from .reading import RUNTIME_FILE, is_hold
+from .reading import RUNTIME_FILE
 from .redaction import masked
 from .store_settings import Problem, is_unresolved
 from .values import mapping_of, text_of, texts_of
@@ -92,7 +93,7 @@ def to_timelock(
     """
     shape = shape_for(version)
     wanted = _servers_list(timelock)
-    if is_hold(install_text):
+    if is_hold(install_text.encode(errors="replace")):
         raise Refusal("config-invalid", "The file is a hold: what is to be changed is the file that was kept.")
 
     def plan(install: Document, runtime: Document | None) -> _Work:

@@ -24,7 +24,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.epoch import
     SERVER_LIST,
     Run,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.names import HOLD_FIRST_LINE, Beside
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.names import HOLD_FIRST_LINE, Beside, is_hold
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.plain_file import require_plain
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
@@ -53,11 +53,6 @@ _AS_IT_WAS = {
     SERVER_LIST: "status.yml says that the store of the service is still invalidated",
 }
 """While what may a node still run with the file that it had before; by the playbook that holds it."""
-
-
-def is_hold(data: bytes) -> bool:
-    """Whether a configuration file is a hold, of any run."""
-    return data.split(b"\n", 1)[0].rstrip() == HOLD_FIRST_LINE.encode()
 
 
 def render(beside: Beside, run: Run, since: str, sha256: str) -> bytes:

@@ -11,7 +11,12 @@ import os
 from dataclasses import dataclass
 
 HOLD_FIRST_LINE = "# held by atlasdb.timelock"
-"""By which a file is known that lies in a configuration's place and keeps its node down."""
+"""The first line of a hold: the file that replaces a configuration and keeps its node down."""
+
+
+def is_hold(data: bytes) -> bool:
+    """Whether a configuration file is a hold, of any run. An editor may have added a byte order mark."""
+    return data.split(b"\n", 1)[0].decode("utf-8-sig", "replace").rstrip() == HOLD_FIRST_LINE
 
 
 @dataclass(frozen=True)

@@ -11,6 +11,7 @@ import time
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk, hold, staging, switching
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.command import Command
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.epoch import Run
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.names import is_hold
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.probe import Look
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.sockets import resolve
@@ -78,7 +79,7 @@ def put_back(node: Node, run: Run, effects: bool, kept: bool = False) -> bool:
         )
     if marker is None:
         current = disk.read(node.install.path)
-        if current is not None and hold.is_hold(current):
+        if current is not None and is_hold(current):
             raise Refusal("hold-impossible", f"{node.install.path} is a hold, but {node.install.marker} is gone.")
         return _clear(node, effects)
     current = disk.read(node.install.path)

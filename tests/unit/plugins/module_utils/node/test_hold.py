@@ -9,7 +9,7 @@ from dataclasses import astuple
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk, hold
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.epoch import Run
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.names import Beside
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.names import Beside, is_hold
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
 RUN = Run("orders", 5, "run-5", "alice@ops")
@@ -69,11 +69,11 @@ def test_nobody_can_write_a_key_into_a_hold_by_his_name(beside):
     "text", [b"", b"atlasdb: {}\n", b"\n# held by atlasdb.timelock\n", b"# held by somebody else\n"]
 )
 def test_other_files_are_no_holds(text):
-    assert not hold.is_hold(text)
+    assert not is_hold(text)
 
 
 def test_a_hold_is_recognised(beside):
-    assert hold.is_hold(hold.render(beside, RUN, "now", "ab" * 32))
+    assert is_hold(hold.render(beside, RUN, "now", "ab" * 32))
 
 
 def test_the_original_is_kept_to_the_byte_and_named_by_its_hash(beside):
@@ -91,7 +91,7 @@ def test_a_kept_file_is_never_overwritten(beside, tmp_path):
         hold.take(beside, RUN, {"pids": []}, was_running=False)
     assert refused.value.code == "config-changed"
     assert kept.read_bytes() == b"something else"
-    assert not hold.is_hold(disk.read(beside.path)) and hold.read_marker(beside) is None
+    assert not is_hold(disk.read(beside.path)) and hold.read_marker(beside) is None
 
 
 def test_a_file_that_changes_while_it_is_being_held_is_not_lost(beside, monkeypatch, tmp_path):
@@ -115,3 +115,7 @@ def test_a_damaged_marker_is_refused(beside, tmp_path):
         with pytest.raises(Refusal) as refused:
             hold.read_marker(beside)
         assert refused.value.code == "config-changed"
+
+
+def test_a_hold_that_was_saved_on_windows_is_still_one(beside):
+    assert is_hold(b"\xef\xbb\xbf" + hold.render(beside, RUN, "now", "ab" * 32).replace(b"\n", b"\r\n"))
