@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What to do where Ansible has no result of the collection from a host, but words of its own why there is none."""
+"""Advice for errors that come from Ansible itself, and have no code."""
 
 from __future__ import annotations
 
@@ -10,18 +10,27 @@ import re
 from collections.abc import Mapping
 
 _CAUSES = (
-    (r"vault|decrypt", "Give the password of the vault, with --ask-vault-pass or --vault-password-file."),
-    (r"is undefined|resolving value|template", "Correct that variable in the inventory."),
-    (
-        r"become|\bsudo|privilege escalation",
-        "Correct ansible_become and what belongs to it; --ask-become-pass asks for the password.",
-    ),
+    (r"is undefined|has no attribute", "Define that variable in the inventory, or correct its name."),
     (
         r"interpreter|python version",
         "Set ansible_python_interpreter to a Python of that host, 3.8 or later.",
     ),
+    (r"\bvault|decrypt", "Give the password of the vault, with --ask-vault-pass or --vault-password-file."),
+    (r"resolving value|template", "Correct that variable in the inventory."),
+    (r"must have a tty", "Set timelock_pipelining to false: sudo wants a terminal on that host."),
+    (
+        r"become|\bsudo|privilege escalation",
+        "Correct ansible_become and what belongs to it; --ask-become-pass asks for the password.",
+    ),
 )
-"""Words of Ansible's, and what to do. The first that fits counts: a secret that cannot be read is a variable too."""
+"""Patterns in Ansible's message, with their advice. The first match counts."""
+
+_ALIVE = (
+    (r"temporary directory", "Make room on that host, or set ansible_remote_tmp to a folder that the login may write."),
+    (r"host key|host identification", "Check the host's key, and correct its line in known_hosts."),
+    (r"permission denied|incorrect password|authentication fail", "Correct ansible_user, or its key or password."),
+)
+"""The same for a host that Ansible calls unreachable, although it has answered."""
 
 _REACH = (
     "Mend the connection: ansible HOST -m ansible.builtin.ping tries it. Only if the host is gone for"
@@ -34,7 +43,8 @@ AGAIN = "Then run the playbook again."
 
 
 def do_for(result: Mapping, then: str = "") -> str:
-    """What to do by what Ansible says in the ``result`` of a task that has no code, and what ``then``."""
+    """The advice for the ``result`` of a task that failed without a code, followed by ``then``."""
     said = str(result.get("msg", ""))
-    known = (do for cause, do in _CAUSES if re.search(cause, said, re.IGNORECASE))
-    return f"{_REACH if result.get('unreachable') else next(known, _MEND)} {then}".rstrip()
+    causes, otherwise = (_ALIVE, _REACH) if result.get("unreachable") else (_CAUSES, _MEND)
+    known = (do for cause, do in causes if re.search(cause, said, re.IGNORECASE))
+    return f"{next(known, otherwise)} {then}".rstrip()

@@ -205,8 +205,9 @@ def describe(probe: dict, options: dict, rendered: str | None = None) -> dict:
 
 
 def _problem(problem: Problem, path: str) -> dict:
-    """A problem of the file at ``path``, which it names where it has no advice of its own."""
+    """A problem as a dictionary. One that names no file, and has no advice of its own, is given ``path``."""
     code, found = problem
-    if code == "config-invalid" and problem.do in (None, CODES[code].do) and path not in found:
+    is_placed = path in found or " (line " in found
+    if code == "config-invalid" and problem.do in (None, CODES[code].do) and not is_placed:
         found = f"{path}: {found}"
     return {"code": code, "found": found, **({"do": problem.do} if problem.do else {})}

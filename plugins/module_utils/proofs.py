@@ -119,7 +119,9 @@ def _check_age(proof: dict, max_age: float) -> None:
     if seconds < 0:
         raise Refusal("proof-missing", f"{_name(proof)} is from another machine or boot, or a clock went back since.")
     if seconds > max_age:
-        raise Refusal("proof-missing", f"{_name(proof)} is {seconds:.0f} s old; at most {max_age:.0f} s are accepted.")
+        found = f"{_name(proof)} is {seconds:.0f} s old; at most {max_age:.0f} s are accepted."
+        do = "Run the playbook again. If it happens again, move fewer services at once or raise timelock_max_proof_age."
+        raise Refusal("proof-missing", found, do)
 
 
 def require_offline(nodes: list, proofs: list, identity: dict, max_age: float, waived: bool) -> None:

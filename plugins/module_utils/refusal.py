@@ -29,7 +29,7 @@ CODES = {
         "plan", "Set atlasdb_service_name for the service's group. Put a name that looks like a number into quotes."
     ),
     "inventory-name-unusable": Code(
-        "plan", "Give it another name, which can be printed and which Ansible does not read as a pattern of hosts."
+        "plan", "Rename it in the inventory, with letters, digits, dots, dashes and underscores only."
     ),
     "inventory-service-split": Code("plan", "Use --limit with whole services: name the service's group."),
     "inventory-node-missing": Code(
@@ -44,7 +44,7 @@ CODES = {
     "inventory-vars-invalid": Code("plan", "Correct it: its documentation says what it may be."),
     "controller-requirements": Code("plan", "Install the collection's requirements.txt where its modules run."),
     "inventory-vars-internal": Code(
-        "plan", "Leave it out. A run finds that out itself; the documentation of the roles lists what may be set."
+        "plan", "Remove or rename that variable: the roles use the name themselves, and it is no option."
     ),
     "delegate-elsewhere": Code(
         "plan",
@@ -56,13 +56,15 @@ CODES = {
         "for good, see 'A node is gone for good' in the runbook.",
     ),
     "inventory-namespace-shared": Code(
-        "plan", "Check both services' configuration files: only one of them may own it."
+        "plan",
+        "If they are one service, give all its nodes one atlasdb_service_name. If not, check atlasdb_config_path, "
+        "atlasdb_kvs_overrides and the configuration files of both.",
     ),
     "config-missing": Code("plan", "Correct atlasdb_config_path, or the file's permissions."),
-    "config-invalid": Code("plan", "Correct that in the node's file, as AtlasDB wants it."),
+    "config-invalid": Code("plan", "Correct that in the node's file."),
     "config-nodes-disagree": Code("plan", "Make the nodes' configuration files agree, then plan again."),
     "config-namespace-illegal": Code(
-        "plan", "TimeLock cannot serve this name. It must be letters, digits, _ and -, at most 100 of them."
+        "plan", "Choose another namespace: at most 100 letters, digits, _ and -, and no name that TimeLock reserves."
     ),
     "config-mixed-active": Code(
         "plan",
@@ -74,7 +76,9 @@ CODES = {
         "Find who changed the file, and stop that. Then run the playbook again. If the node is held, see 'Nodes stay "
         "held' in the runbook first.",
     ),
-    "config-not-writable": Code("plan", "Make room, or correct the permissions of the file's folder."),
+    "config-not-writable": Code(
+        "plan", "Make room, or let Ansible write in the file's folder: set ansible_become, or correct the permissions."
+    ),
     "config-version-unknown": Code(
         "plan", "Set atlasdb_version to the version of the service's AtlasDB client, such as 0.905.0."
     ),
@@ -87,7 +91,7 @@ CODES = {
         "plan", "Make them one service in the inventory: they share one key-value service."
     ),
     "config-namespace-mismatch": Code(
-        "plan", "Make the namespace equal to dbName, keyspace or sid, as AtlasDB itself wants it."
+        "plan", "Make the namespace equal to dbName, keyspace or sid: AtlasDB does not start otherwise."
     ),
     "config-remote-timestamps": Code(
         "plan",
@@ -113,7 +117,9 @@ CODES = {
         "plan",
         "Correct the template that atlasdb_config_template names. Or unset that variable: the file is edited then.",
     ),
-    "config-client-too-old": Code("plan", "Upgrade the AtlasDB client of the service first."),
+    "config-client-too-old": Code(
+        "plan", "Upgrade the AtlasDB client of the service first. If it is newer than that, correct atlasdb_version."
+    ),
     "kvs-unreachable": Code("plan", "Check host, port and TLS of the key-value service, and that it runs."),
     "kvs-denied": Code("plan", "Give the login the rights that are named, or correct user and password."),
     "kvs-record-at-risk": Code("plan", "Give the keyspace of the records as many copies as the service's own has."),
@@ -173,7 +179,9 @@ CODES = {
         "Somebody changed it meanwhile, mostly a client that still runs. Find out who, stop that, and run the "
         "playbook again.",
     ),
-    "timelock-unreachable": Code("plan", "Check the server list, ports, and that a majority of the servers run."),
+    "timelock-unreachable": Code(
+        "plan", "Check addresses, ports and http or https in the server list, and that a majority of the servers run."
+    ),
     "timelock-no-leader": Code("plan", "Look at the TimeLock servers' logs: they do not elect a leader."),
     "timelock-many-leaders": Code(
         "plan", "Check that the list names one cluster; if it does, look at the servers' logs and run again."
@@ -184,8 +192,8 @@ CODES = {
     ),
     "timelock-tls": Code(
         "plan",
-        "Check timelock_ca_path, timelock_client_cert and timelock_client_key (of a module ca_path, client_cert and "
-        "client_key), and the names in the servers' certificates.",
+        "Check timelock_ca_path, timelock_client_cert and timelock_client_key, and the names in the servers' "
+        "certificates. If the servers have no TLS, list them with http.",
     ),
     "timelock-namespace-used": Code(
         "plan", "If it really is this service's own, set timelock_adopt_namespace for the service."
@@ -214,7 +222,8 @@ CODES = {
     "node-lost": Code("window", "Make the node reachable, then run the playbook again."),
     "node-still-running": Code(
         "window",
-        "Its log says why it does not end. End it by hand, with kill and its number, and run the playbook again.",
+        "See in the node's log why it does not end. End it with kill, then run the playbook again. If it is only slow,"
+        " raise atlasdb_stop_timeout.",
     ),
     "port-still-open": Code(
         "window",
@@ -227,10 +236,10 @@ CODES = {
         "timelock_kvs_known_clients.",
     ),
     "fence-login": Code(
-        "plan", "Correct atlasdb_kvs_new_login: a login of its own, made beforehand, with the rights that are named."
+        "plan", "Correct atlasdb_kvs_new_login: it must name a second login that exists and has the old one's rights."
     ),
     "fence-denied": Code(
-        "plan", "Name another login in atlasdb_kvs_overrides, which may do that and is not the service's own."
+        "plan", "Name an administrator's login in atlasdb_kvs_overrides: one that may disable the service's login."
     ),
     "fence-shared": Code("plan", "Give the service a login of its own first, in its configuration, and restart it."),
     "fence-changed": Code("plan", "Set atlasdb_kvs_new_login as it was when the service was fenced."),
@@ -268,7 +277,7 @@ CODES = {
     ),
     "migration-by-hand": Code(
         "plan",
-        "Start none as it is. Give each node the file that it had before, start them, and run migrate.yml. If one may"
+        "Start no node yet. Give each node the file that it had before, start them, and run migrate.yml. If one may"
         " have served on TimeLock, see 'Files for TimeLock, and an active store' in the runbook first.",
     ),
     "migration-unsuitable": Code("plan", "Leave timelock_migration at manual: the collection does the steps."),
@@ -278,7 +287,7 @@ CODES = {
         "steps itself.",
     ),
     "hook-failed": Code(
-        "after", "Mend what the task file does. Then run the playbook again, which does it again on every node."
+        "after", "Mend the task that failed. Then run the playbook again: it repeats the task file on every node."
     ),
     "config-drifted": Code(
         "status",
@@ -289,7 +298,7 @@ CODES = {
         "Stop it now: it issues timestamps from memory. Then run what status.yml names, which takes the node to "
         "TimeLock.",
     ),
-    "reverse-unfinished": Code("plan", "Run reverse.yml again, which ends it. After that migrate.yml is possible."),
+    "reverse-unfinished": Code("plan", "Run reverse.yml again to finish it. After that migrate.yml is possible."),
     "server-cluster-split": Code("plan", "Run without --limit: what one server may do depends on all the others."),
     "server-config-invalid": Code("plan", "Correct the variables of the role timelock_server."),
     "server-tls-missing": Code(
@@ -298,7 +307,7 @@ CODES = {
     "server-java-missing": Code("plan", "Install Java there, or name its folder with timelock_server_java_home."),
     "server-package": Code("plan", "Correct timelock_server_distribution, timelock_server_checksum or the version."),
     "server-downgrade": Code(
-        "plan", "Keep the newer version. To have the older one, found another cluster and move the services to it."
+        "plan", "Keep the newer version. To have the older one, set up another cluster and move the services to it."
     ),
     "server-data-lost": Code(
         "plan",
@@ -316,7 +325,7 @@ CODES = {
     "server-members-changed": Code(
         "plan",
         "Make the group as it was. TimeLock knows its members from the beginning, and has no way to change them: "
-        "found another cluster, and move the services to it.",
+        "set up another cluster, and move the services to it.",
     ),
     "server-clusters-differ": Code("plan", "Put the servers of one cluster into timelock_servers, and only those."),
     "server-quorum": Code("window", "Bring the other servers into service first, then run again."),
@@ -330,7 +339,7 @@ CODES = {
     "rename-unclear": Code("plan", "Name one service with --limit, and its new namespace with timelock_rename_to."),
     "rename-not-migrated": Code("plan", "Only a service on TimeLock has a namespace there: run migrate.yml first."),
     "rename-unfinished": Code(
-        "plan", "Run rename_namespace.yml again with the same timelock_rename_to, which ends it."
+        "plan", "Run rename_namespace.yml again with the same timelock_rename_to to finish it."
     ),
     "reverse-multi-node": Code(
         "plan", "Stay on TimeLock: this AtlasDB version has no embedded service of several nodes."

@@ -144,7 +144,7 @@ def _url(connection: Mapping, hidden: _Hidden) -> JdbcUrl:
         wrong = "host, port and dbName of the connection make no URL that PostgreSQL's driver takes."
     else:
         text = hidden.take(given)
-        wrong = "url of the connection is none that PostgreSQL's own driver takes."
+        wrong = "url of the connection is not a URL of PostgreSQL's own driver."
     url = parse_jdbc_url(text)
     if url is None:
         unknown = unresolved("url", "hosts, port and database") if is_unresolved(given) else None

@@ -111,7 +111,7 @@ def objections_to(
         elif keys.is_closed and name not in keys.followed and name not in keys.ignored:
             entry = block.entry(name) if block else None
             place = at(entry.key) if entry else ""
-            found = f"The configuration has {key}, which is no key that the collection knows of AtlasDB{place}."
+            found = f"The configuration has {key}, a key that the collection does not know{place}."
             do = f"Correct its name. If the key decides neither store nor namespace, put {key} into {VARIABLE}."
             yield Objection(key, Problem("config-invalid", found, do))
 

@@ -59,7 +59,7 @@ def postgres_address(
 ) -> StoreAddress:
     """``runtime`` is the runtime configuration's ``keyValueService``; ``version`` the client's, None for the newest."""
     if overrides.get("sslmode") not in (None, *MODES):
-        found = f"sslmode in atlasdb_kvs_overrides is {overrides['sslmode']}, which is none."
+        found = f"sslmode in atlasdb_kvs_overrides is {overrides['sslmode']}, which PostgreSQL does not know."
         return StoreAddress(None, [Problem("config-invalid", found, f"It may be {', '.join(MODES)}.")])
     settings = driver_settings(connection, runtime, version)
     user, tls = settings.get("user"), _tls(settings, overrides)
@@ -115,7 +115,7 @@ def _tls(settings: DriverSettings, overrides: dict) -> dict:
     if isinstance(mode, str) and not is_unresolved(mode):
         mode = mode.lower()
         if mode not in MODES:
-            mode = Problem("config-invalid", f"sslmode of the connection is {mode}, which is none.")
+            mode = Problem("config-invalid", f"sslmode of the connection is {mode}, which PostgreSQL does not know.")
         elif mode in _VERIFYING and str(settings.get("sslfactory")).endswith("NonValidatingFactory"):
             mode = "require"
     if wants_all_verified(overrides):

@@ -13,7 +13,7 @@ from ..node.names import is_hold
 from ..refusal import Refusal
 from ..timelock.servers import majority
 from .blocks import Block, find_install, find_runtime
-from .documents import Mapping, is_placeholder, parse
+from .documents import Mapping, at, is_placeholder, parse
 from .java_options import as_run, explained, objections_to_options
 from .known_keys import INSTALL, RUNTIME, objections
 from .logins import login_of
@@ -208,23 +208,26 @@ def _mode(found: dict, install: Mapping, runtime: Mapping | None, version: str |
     alone = not version or parse_version(version) >= RUNTIME_ALONE_SWITCHES
     remote = timestamp is not None or lock is not None
 
-    def objects(when: bool, sentence: str) -> None:
+    def objects(when: bool, sentence: str, block: Mapping | None) -> None:
         if when:
-            found["problems"].append(Problem("config-invalid", sentence))
+            found["problems"].append(Problem("config-invalid", f"{sentence}{at(block)}."))
 
-    objects(leader is not None and remote, "There are both a leader block and a lock or timestamp block.")
-    objects(leader is not None and timelock is not None, "There are both a leader and a timelock block.")
-    objects(remote and timelock is not None, "There are both a timelock and a lock or timestamp block.")
+    objects(leader is not None and remote, "There are both a leader block and a lock or timestamp block", leader)
+    objects(leader is not None and timelock is not None, "There are both a leader and a timelock block", timelock)
+    objects(remote and timelock is not None, "There are both a timelock and a lock or timestamp block", timelock)
     objects(
-        remote and None in (timestamp, lock), "There is only one of lock and timestamp; both or neither are needed."
+        remote and None in (timestamp, lock),
+        "There is only one of lock and timestamp; both or neither are needed",
+        timestamp or lock,
     )
     objects(
         (leader is not None or remote) and switch is not None and alone,
-        "timelockRuntime stands beside another source of timestamps.",
+        "timelockRuntime stands beside another source of timestamps",
+        switch,
     )
     if leader is not None:
         leaders = set(texts_of(leader, "leaders", "leader"))
-        objects(not leaders, "The leader block names no leaders.")
+        objects(not leaders, "The leader block names no leaders", leader)
         found["leader_count"] = 0 if is_placeholder(leader.get("leaders")) else len(leaders)
         found["quorum"] = _quorum(leader, found["leader_count"])
         return LEADER
@@ -243,5 +246,5 @@ def _mode(found: dict, install: Mapping, runtime: Mapping | None, version: str |
     listed = mapping_of(source, "serversList", "serversList")
     servers = texts_of(listed, "servers", "serversList") if listed is not None else []
     found["timelock"] = ConfiguredTimelock(servers, client, shape)
-    objects(not servers, "The configuration is for TimeLock, but names no server.")
+    objects(not servers, "The configuration is for TimeLock, but names no server", source)
     return TIMELOCK

@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from .cassandra_address import cassandra_address
-from .documents import Mapping
+from .documents import Mapping, at
 from .known_keys import Refused, objection
 from .postgres_address import postgres_address
 from .store_settings import Problem, StoreAddress, is_unresolved
@@ -40,12 +40,12 @@ def store_address(
         return _unsupported(f"The key-value service type is {kind}.")
     connection = mapping_of(block, "connection", "keyValueService.connection")
     if connection is None:
-        return StoreAddress(None, [Problem("config-invalid", "keyValueService has no connection.")])
+        return StoreAddress(None, [Problem("config-invalid", f"keyValueService has no connection{at(block)}.")])
     ddl = mapping_of(block, "ddl", "keyValueService.ddl")
     database_kind = text_of(connection, "type", "connection")
     ddl_kind = text_of(ddl, "type", "ddl") if ddl else None
     if ddl_kind not in (None, database_kind):
-        found = f"ddl is for {ddl_kind}, but connection is for {database_kind}."
+        found = f"ddl is for {ddl_kind}, but connection is for {database_kind}{at(ddl)}."
         return StoreAddress(None, [Problem("config-invalid", found)])
     if database_kind in NOT_BUILT:
         return _unsupported(f"The database type {database_kind} is not built yet.")

@@ -103,7 +103,7 @@ def told_by(node: Node, key: str, name: str) -> str | Problem:
 def _misread(key: str, name: str, how: str, node: Node) -> Problem:
     return Problem(
         "config-invalid",
-        f"{key} in {name} {how}, of which AtlasDB's parser makes another text{at(node)}.",
+        f"{key} in {name} {how}, which AtlasDB reads as a different text{at(node)}.",
         f"Find out which {key} the service really uses, and write that in quotes into every node's file.",
     )
 

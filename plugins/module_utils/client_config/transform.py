@@ -94,7 +94,7 @@ def to_timelock(
     shape = shape_for(version)
     wanted = _servers_list(timelock)
     if is_hold(install_text.encode(errors="replace")):
-        raise Refusal("config-invalid", "The file is a hold: what is to be changed is the file that was kept.")
+        raise Refusal("config-invalid", "The file is a hold. The configuration is in the kept file beside it.")
 
     def plan(install: Document, runtime: Document | None) -> _Work:
         return _Work(install, runtime, root, runtime_root, shape, wanted, login, overrides)

@@ -143,7 +143,9 @@ def _send(node: Node, seen: dict, number: signal.Signals) -> None:
 
 def _still_running(node: Node, look: Look, more: str) -> Refusal:
     who = f"Process {_list(look.pids)} of {node.service.name} is" if look.pids else f"{node.service.name} may be"
-    return Refusal("node-still-running", f"{who} alive; its manager says: {look.state.words}.{more}")
+    suspended = " ".join(map(str, node.probe.suspended(look)))
+    do = f"It is suspended: kill -CONT {suspended} lets it end. Then run the playbook again." if suspended else None
+    return Refusal("node-still-running", f"{who} alive; its manager says: {look.state.words}.{more}", do)
 
 
 def prove(node: Node, store: Endpoints | None) -> list[dict]:

@@ -17,7 +17,8 @@ from ..stores.lock import describe
 def require_answer(result: dict, key: str, code: str) -> None:
     """Raise the Refusal of a look that has no ``key`` in its result: its own, or ``code``."""
     if key not in result:
-        raise Refusal(result.get("code") or code, result.get("found") or result.get("msg") or "No reason given.")
+        found = result.get("found") or result.get("msg") or "No reason given."
+        raise Refusal(result.get("code") or code, found, result.get("do"))
 
 
 def one_way(params: dict) -> dict:

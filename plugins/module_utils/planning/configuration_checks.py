@@ -48,13 +48,13 @@ def _difference(shared: dict, names: list, key: str) -> Refusal | None:
 
 
 _OF_ONE_SERVICE = (
-    "Where these are nodes of two services, correct atlasdb_service_name, or the groups of the inventory. Only where"
+    "If these are nodes of two services, correct atlasdb_service_name, or the groups of the inventory. Only if"
     " they are one service, make their configuration files agree. Then plan again."
 )
 
 
 def harmless_keys(service: Service, _course: Course) -> list:
-    """Notes on keys that would be refused, were it not for the operator's word."""
+    """Notes on keys that pass only because atlasdb_config_harmless_keys names them."""
     found: dict = {}
     for node in service.read:
         for key in node.config.get("harmless_keys", []):
@@ -99,6 +99,7 @@ def other_timelock(service: Service, _course: Course) -> list:
         if in_order(used) != in_order(named):
             do = _ONE_CLUSTER if in_common(used, named) else None
             found = f"{node.name} uses {', '.join(in_order(used)) or 'no server'}."
+            found += f" The inventory names {', '.join(in_order(named)) or 'none'}."
             refusals.append(Refusal("config-other-timelock", found, _ASK_THE_LOST_ONE if lost else do))
     return refusals
 
@@ -146,7 +147,7 @@ def _is_ahead(node: Node, record: Record) -> bool:
 
 
 def is_of_later_run(node: Node, record: Record) -> bool:
-    """Whether ``node`` has the file that a run has switched in which the ``record`` has forgotten."""
+    """Whether ``node`` got its file from a run that the ``record`` has forgotten."""
     return _is_ahead(node, record) and bool(node.probe.get("as_switched"))
 
 

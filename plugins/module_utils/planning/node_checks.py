@@ -67,7 +67,7 @@ def _unseen(service: Service, node: Node, course: Course, sound: bool) -> list:
         found = f"{node.name} serves, and its service manager shows no process of it: {state}."
         return [Refusal("probe-blind", found, _WHICH_SERVICE)]
     if not node.running:
-        return _down(service, node, f"{node.name} does not run: {state}.", sound)
+        return _down(service, node, f"{node.name} does not run: {state}.", sound, _START_IT)
     if node.process.suspended:
         return [_suspended(node)]
     if silent:
@@ -75,12 +75,12 @@ def _unseen(service: Service, node: Node, course: Course, sound: bool) -> list:
         return [Refusal("probe-blind", found, _WHICH_PORTS)]
     if node.healthy is False:
         found = f"{node.name} runs, and is not healthy: {node.probe['health']['detail']}."
-        return _down(service, node, found, sound)
+        return _down(service, node, found, sound, _HEAL_IT)
     return []
 
 
 def _is_starting(service: Service, node: Node) -> bool:
-    """Whether ``node`` began a moment ago, and lacks something yet by which it is seen to serve."""
+    """Whether ``node`` started a moment ago, and is not yet seen to serve."""
     if not node.may_be_starting:
         return False
     closed = set(node.look["ports"]) - set(node.process.listening_own)
@@ -88,14 +88,14 @@ def _is_starting(service: Service, node: Node) -> bool:
 
 
 def _suspended(node: Node) -> Refusal:
-    """A process that a signal has stopped ends only once it goes on, or is killed: its stop would take all its time."""
+    """The refusal for a suspended process, whose stop would run into the timeout."""
     pids = " ".join(map(str, node.process.suspended))
     found = f"{node.name} runs, and is suspended: a signal or a debugger has stopped process {pids}."
     do = f"Find out who did that. On the node, kill -CONT {pids} lets it go on, and kill -KILL {pids} ends it."
     return Refusal(DOWN, found, do)
 
 
-def _down(service: Service, node: Node, found: str, sound: bool) -> list:
+def _down(service: Service, node: Node, found: str, sound: bool, do: str) -> list:
     """A node that does not serve, with what is to be done with it as the store is now."""
     request = service.request
     unfinished_elsewhere = request.direction not in (REVERSE, RENAME) and service.record.began in (REVERSE, RENAME)
@@ -105,16 +105,24 @@ def _down(service: Service, node: Node, found: str, sound: bool) -> list:
     if not sound:
         return [Refusal(DOWN, found, _NOT_YET)]
     old = node.mode in EMBEDDED_MODES and service.invalidated
-    return [Refusal(DOWN, found, _TAKE_IT_TO_TIMELOCK if old else None)]
+    return [Refusal(DOWN, found, _TAKE_IT_TO_TIMELOCK if old else do)]
 
 
 _WHICH_SERVICE = (
     "Correct atlasdb_service_manager and atlasdb_service_unit (atlasdb_pid_file, where there is one): they have to name"
     " what runs."
 )
+_START_IT = (
+    "Bring the node into service first, then plan again. If it does run, correct atlasdb_service_unit or"
+    " atlasdb_pid_file."
+)
+_HEAL_IT = (
+    "Bring the node into service first, then plan again. If it does serve, correct atlasdb_health_url: it must answer"
+    " 200, without a login or a redirect."
+)
 _WHICH_PORTS = "Correct atlasdb_service_ports, or leave it out."
 _NOT_YET = (
-    "Do not start it yet. Mend first what else is refused here: from a wrong store it could begin its timestamps anew."
+    "Do not start it yet. Mend the other refusals first: with a wrong store it could issue old timestamps again."
 )
 _TAKE_IT_TO_TIMELOCK = (
     "It has its old configuration, and the store is invalidated: stop it if it runs, and do not start it. Then run what"

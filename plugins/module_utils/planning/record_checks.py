@@ -166,7 +166,7 @@ def same_group(service: Service, _course: Course) -> list:
             "before its configuration is that of the others"
         )
         return [accepted(reason, Refusal("inventory-changed", found))]
-    found = f"On record are {', '.join(before)}: the group has other members now."
+    found = f"The unfinished run began with {', '.join(before)}. The group now has {', '.join(now)}."
     return [Refusal("inventory-changed", found)]
 
 

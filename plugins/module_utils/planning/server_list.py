@@ -51,7 +51,11 @@ def same_cluster(service: Service, _course: Course) -> list:
         if not in_common(used, named)
     ]
     return [
-        Refusal("config-other-timelock", f"{node.name} uses {', '.join(used) or 'no server'}, and the list has none.")
+        Refusal(
+            "config-other-timelock",
+            f"{node.name} uses {', '.join(used) or 'no server'}, and the new list has none of these.",
+            "Keep one of them in timelock_server_urls: it is the proof that both lists are one cluster.",
+        )
         for node, used in strange
     ]
 

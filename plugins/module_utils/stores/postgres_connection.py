@@ -191,7 +191,7 @@ class PostgresConnection:
             "requires a valid client certificate", "does not have CONNECT privilege", "no password supplied",
         )  # fmt: skip
         if any(denial in reason for denial in denials):
-            return Refusal("kvs-denied", f"{self.where} does not let {self.user} in: {reason}.")
+            return Refusal("kvs-denied", f"{self.where} does not let {self.user} in: {reason}.", _to_get_in(reason))
         if all("hot standby" in one for one in reasons):
             return Refusal("kvs-identity", f"None of {self.where} is a primary: {reason}.")
         lost = Refusal("kvs-unreachable", f"No connection to {self.where}: {reason}.", self._of_certificate(reason))
@@ -217,7 +217,8 @@ class PostgresConnection:
             return Refusal("kvs-denied", f"{self.user} may not do this on {self.where}: {reason}.")
         if isinstance(error, (errors.ReadOnlySqlTransaction, errors.ObjectNotInPrerequisiteState)):
             return Refusal("kvs-identity", f"{self.where} does not take writes: {reason}.")
-        return Refusal("kvs-unreachable", f"{self.where} answers with an error: {reason} ({error.sqlstate}).")
+        found = f"{self.where} answers with an error: {reason} ({error.sqlstate})."
+        return Refusal("kvs-unreachable", found, "Mend that on the database server, then run the playbook again.")
 
     def _told(self, reason: str) -> str:
         secret = self._kvs.get("password")
@@ -254,6 +255,19 @@ def _lines(error) -> list:
     """What the server or libpq says, but for libpq's hints, which it indents: they ask whether the server runs."""
     lines = [line.rstrip(".") for line in str(error).strip().splitlines() if not line.startswith("\t")]
     return lines or [type(error).__name__]
+
+
+def _to_get_in(reason: str) -> str | None:
+    """The advice for a connection that the server has turned down; None if it is about the login or its rights."""
+    if "password" in reason:
+        return "Give the right user and password with atlasdb_kvs_overrides."
+    if "client certificate" in reason:
+        return "Give client_cert and client_key with atlasdb_kvs_overrides, as files on the controller."
+    if "pg_hba.conf" in reason:
+        return "Allow that address in the server's pg_hba.conf, or name a host that is allowed in timelock_via."
+    if 'database "' in reason and "does not exist" in reason:
+        return "Correct database, hosts or port with atlasdb_kvs_overrides: they must lead to the service's database."
+    return None
 
 
 def _of_each_address(error) -> list:

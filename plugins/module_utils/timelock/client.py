@@ -334,7 +334,7 @@ class TimeLock:
         if any(answer.kind == wire.FAILED for answer in answers):
             if absent:
                 return Refusal("timelock-client-limit", f"{found} It was not created.")
-            return Refusal("timelock-stuck", f"{found} It exists, as far as could be asked.")
+            return Refusal("timelock-stuck", f"{found} It seems to exist.")
         if any(answer.kind == wire.NOT_TIMELOCK and answer.status in (200, 204) for answer in answers):
             return Refusal("timelock-not-timelock", found)
         pings = [answer for answer in self._ask_who_leads(self._whole) if answer.kind == wire.ANSWERED]
@@ -346,8 +346,8 @@ class TimeLock:
         may_lead = {answer.server for answer in pings if answer.value is not False}
         silenced = [answer.kind == wire.NOT_LEADING for answer in answers if answer.server in may_lead]
         if absent and silenced and all(silenced):
-            return Refusal("timelock-client-limit", f"{found} Whoever leads did not create it.")
-        return Refusal("timelock-no-leader", f"{found} {' and '.join(leaders) or 'None'} claims to lead.")
+            return Refusal("timelock-client-limit", f"{found} The leader did not create it.")
+        return Refusal("timelock-no-leader", f"{found} {' and '.join(leaders) or 'No server'} claims to lead.")
 
 
 def _pauses():

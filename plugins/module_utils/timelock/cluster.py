@@ -178,7 +178,7 @@ def require_quiet(earlier: dict, later: dict) -> None:
         raise Refusal("timelock-not-quiet", found, "Run it again.")
     taken = later["fresh_timestamp"] - earlier["fresh_timestamp"] - 1
     if taken:
-        found = f"No node is to use it now, and between two looks somebody took {taken} timestamps of the namespace."
+        found = f"No node should use it now, but between two looks somebody took {taken} timestamps of the namespace."
         raise Refusal("timelock-not-quiet", found)
 
 

@@ -8,6 +8,7 @@ import psycopg
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import postgres_connection
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres_connection import _to_get_in
 
 
 def test_no_kerberos_ticket_replaces_tls_and_a_missing_password_is_called_that(monkeypatch):
@@ -21,3 +22,16 @@ def test_no_kerberos_ticket_replaces_tls_and_a_missing_password_is_called_that(m
     with pytest.raises(Refusal) as refused:
         postgres_connection.PostgresConnection({"hosts": ["db"], "user": "o", "database": "o"}, "_timestamp", "x")
     assert (told["gssencmode"], refused.value.code) == ("disable", "kvs-denied")
+
+
+@pytest.mark.parametrize(
+    ("reason", "do"),
+    [
+        ('FATAL:  database "order" does not exist', "Correct database"),
+        ('FATAL:  no pg_hba.conf entry for host "10.0.0.9", user "orders", database "orders"', "timelock_via"),
+        ('FATAL:  password authentication failed for user "orders"', "user and password"),
+        ("FATAL:  connection requires a valid client certificate", "client_cert"),
+    ],
+)
+def test_each_reason_for_not_getting_in_has_its_own_advice(reason, do):
+    assert do in _to_get_in(reason)

@@ -26,7 +26,7 @@ RUNTIME = "atlasdb: {keyValueService: {type: relational, dbPassword: new, dbLogi
 def test_an_unknown_key_is_refused_until_it_is_declared_harmless(postgres, before, after, key):
     text = postgres.replace(before, after, 1)
     config = read_config(text)
-    found = f"The configuration has {key}, which is no key that the collection knows of AtlasDB"
+    found = f"The configuration has {key}, a key that the collection does not know"
     line = text[: text.index(f"{key.rpartition('.')[2]}:")].count("\n") + 1
     assert config.problems == [("config-invalid", f"{found} (line {line} of the file).")]
     assert config.kvs is None and key in config.problems[0].do and known_keys.VARIABLE in config.problems[0].do

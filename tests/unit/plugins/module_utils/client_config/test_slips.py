@@ -99,3 +99,10 @@ def test_a_missing_runtime_file_is_blamed_on_its_own_variable():
     files = {"install": install, "runtime": {"exists": False, "path": "/runtime.yml"}}
     (problem,) = describe({"hold": None, "files": files}, {})["problems"]
     assert problem["do"].startswith("Correct atlasdb_runtime_config_path.")
+
+
+def test_blocks_that_exclude_each_other_are_named_with_file_and_line():
+    runtime = "timelockRuntime:\n  serversList: {servers: ['https://tl:8421']}\n"
+    config = read_config(f"{POSTGRES}  leader: {{leaders: [a]}}\n", runtime, names=("/install.yml", "/runtime.yml"))
+    ((_code, found),) = config.problems
+    assert found.endswith("(line 2 of /runtime.yml).")

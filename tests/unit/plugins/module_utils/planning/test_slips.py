@@ -36,3 +36,30 @@ def test_a_list_with_fewer_servers_than_a_cluster_has_is_noted(count):
     service = plan(lambda look: look.update(servers=listed), servers=listed)
     assert service["todo"] == "migrate"
     assert any(note.startswith(f"TimeLock: only {count} server") for note in service["notes"]) == (count < 3)
+
+
+@pytest.mark.parametrize(
+    ("how", "said", "do"),
+    [
+        ("unreachable", "ops@db: Permission denied (publickey).", "ansible_user"),
+        ("unreachable", "Host key verification failed.", "known_hosts"),
+        ("unreachable", "Failed to create temporary directory. mkdir: Permission denied", "ansible_remote_tmp"),
+        ("failed", "Error while resolving value for 'kvs': 'vault_password' is undefined", "Define that variable"),
+        ("failed", "The module interpreter '/opt/templates/python' was not found.", "ansible_python_interpreter"),
+        ("failed", "sudo: sorry, you must have a tty to run sudo", "timelock_pipelining"),
+    ],
+)
+def test_a_host_that_has_answered_is_not_taken_for_gone(how, said, do):
+    refusal = plan(lambda look: (look.clear(), look.update({how: True, "msg": said})))["refusals"][0]
+    assert do in refusal["do"] and "take it out" not in refusal["do"]
+
+
+@pytest.mark.parametrize(
+    ("probe", "variable"),
+    [
+        ({"health": {"ok": False, "detail": "status 404"}}, "atlasdb_health_url"),
+        (fleets.look(1, running=False)["probe"], "atlasdb_pid_file"),
+    ],
+)
+def test_a_node_that_seems_down_may_be_described_wrongly(probe, variable):
+    assert variable in plan(lambda look: look["probe"].update(probe))["refusals"][0]["do"]

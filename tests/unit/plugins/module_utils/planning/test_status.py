@@ -106,7 +106,7 @@ def test_nobody_is_told_to_start_a_node_on_a_store_of_which_that_is_not_known_to
     status, told = now(store, LISTED, running=False)
     assert status["do"] == f"see {first}"
     down = [line for line in told["lines"] if "node-unhealthy-before" in line]
-    assert len(down) == 3 and all("Do not start it yet. Mend first" in line for line in down)
+    assert len(down) == 3 and all("Do not start it yet. Mend the other refusals first" in line for line in down)
 
 
 def test_held_nodes_of_a_store_that_cannot_be_read_are_not_said_to_be_unknown_to_it():
