@@ -210,6 +210,9 @@ def refuse_options(variables: Mapping, value_of: Callable, only: tuple[str, ...]
                     shown = "" if words in _MAY_HOLD_SECRETS or _has_password(value) else f"{value!r}, which is "
                     wrong.append(f"{name} is {shown}not {words}")
                     do = _AS_JSON if words.startswith(("a list", _DICTIONARY)) else do
+                elif name == "atlasdb_version" and _may_have_lost_a_zero(value):
+                    wrong.append(f"{name} was read as the number {value}, and may have been written {value}0")
+                    do = "Write all three parts of the version, such as 0.910.0."
                 elif name in _WRITTEN and value and _becomes_inventory(str(value), variables, value_of):
                     wrong.append(f"{name} is {value}, which Ansible would read as part of the inventory")
                     do = "Name a place outside the inventory's folder, or begin the name with a dot."
@@ -221,6 +224,11 @@ def refuse_options(variables: Mapping, value_of: Callable, only: tuple[str, ...]
                     do = do_for({"msg": f"template: {said}"})
     if wrong:
         raise Refusal("inventory-vars-invalid", f"{'; '.join(sorted(wrong))}.", do)
+
+
+def _may_have_lost_a_zero(version: object) -> bool:
+    """YAML reads 0.910 as 0.91, which is a version of AtlasDB too. None has a second part of 2000 or more."""
+    return isinstance(version, float) and re.fullmatch(r"0\.1?[0-9]{1,2}", str(version)) is not None
 
 
 def _has_password(value: object) -> bool:

@@ -191,3 +191,10 @@ def test_nothing_is_made_that_the_next_run_would_read_as_inventory(tmp_path, nam
         check(path)
     with pytest.raises(Refusal, match="would read as part of the inventory"):
         check("prod/plan.json")
+
+
+@pytest.mark.parametrize("written", ["0.910", "0.1130", "0.600"])
+def test_a_version_of_which_yaml_makes_another_one_is_refused(written):
+    refuse_options({"atlasdb_version": written}, value_of)
+    with pytest.raises(Refusal, match="all three parts"):
+        refuse_options({"atlasdb_version": yaml.safe_load(written)}, value_of)
