@@ -166,7 +166,7 @@ def _server(item: Node, key: str) -> tuple:
 
 
 def _judged(block: Mapping, servers: _Servers, version: str | None) -> Iterator[Objection]:
-    """What speaks against keys by their values."""
+    """Objections to keys whose values the collection cannot follow."""
     if isinstance(servers.hosts, list) and servers.cql_hosts and set(servers.cql_hosts) != set(servers.hosts):
         other = Refused("names other hosts than thriftHosts, and AtlasDB passes it over", ("hosts", "port"))
         yield objection("keyValueService.servers.cqlHosts", other)
@@ -182,7 +182,7 @@ def _flag(block: Mapping, key: str, option: str) -> bool | Problem | None:
 
 
 def _untold(block: Mapping, key: str, option: str) -> Problem | None:
-    """What is said where only the service itself can resolve what stands under ``key``."""
+    """The Problem if the value of ``key`` is a placeholder."""
     value = block.get(key)
     if not isinstance(value, Scalar) or not is_unresolved(value.value):
         return None

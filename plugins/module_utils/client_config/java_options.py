@@ -30,7 +30,7 @@ _INDEX = re.compile(r"\[[0-9]+\]\Z")
 _READ = ("keyValueService", "namespace")
 """The keys whose values are read."""
 _DECIDING = ("leader", "lock", "timelock", "timelockRuntime", "timestamp", OVERRIDE, *INSTALL.refused)
-"""Those of which it counts that they are there, or that a migration takes away or writes."""
+"""The blocks that matter by being there, and those that a migration removes or writes."""
 
 
 def as_run(block: Mapping, pointer: str, names: Iterable[str]) -> Mapping:

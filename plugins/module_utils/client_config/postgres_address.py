@@ -140,7 +140,7 @@ def _is_on(ssl: str) -> bool:
 def _judged(
     connection: Mapping, settings: DriverSettings, mode: object, overrides: dict, version: str | None
 ) -> Iterator[Objection]:
-    """What speaks against keys by their values."""
+    """Objections to keys whose values the collection cannot follow."""
     is_strict = mode in MODES[3:] and not {"sslmode", "validate_certs"} & set(given_of(overrides))
     target = settings.parameters.get("targetServerType")
     of_atlasdb = target is not None and target.key.startswith(f"{PATH}connectionParameters")

@@ -24,7 +24,7 @@ _QUOTED_NUMBER = re.compile(r"\s*\+?[0-9]{1,9}\s*\Z", re.ASCII)
 PLACEHOLDER = re.compile(r"\$\{[^}]*\}")
 
 NAMESPACE = "namespace"
-"""What may be given among the options of ``kvs`` without being one."""
+"""A key of the overrides that is no option of ``kvs``."""
 
 
 class Problem(tuple):
@@ -49,7 +49,7 @@ class Replaced(Scalar):
 
     @classmethod
     def by(cls, option: str, at: Node) -> Replaced:
-        """In the place of ``at``, or in it."""
+        """A value that ``option`` sets, at the position of the node ``at``."""
         return cls(at.start, at.end, None, None, f"${{-D{option}}}", False, option)
 
 
@@ -206,7 +206,7 @@ def wants_all_verified(overrides: dict) -> bool:
 
 
 def wrong_port(port: str | int | Problem) -> Problem | None:
-    """What speaks against ``port``, if it is none. One that nobody knows yet may be one."""
+    """The Problem if ``port`` is no valid port. An unresolved value passes."""
     if isinstance(port, Problem) or is_unresolved(port) or (_PORT.match(str(port)) and 0 < int(port) < 65536):
         return None
     return Problem("config-invalid", f"The port {port} of the key-value service is not a number from 1 to 65535.")

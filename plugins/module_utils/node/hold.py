@@ -52,7 +52,7 @@ _AS_IT_WAS = {
     RENAME: "no node of the service has its new namespace yet",
     SERVER_LIST: "status.yml says that the store of the service is still invalidated",
 }
-"""While what may a node still run with the file that it had before; by the playbook that holds it."""
+"""For each playbook, the condition under which a held node may get its old file back."""
 
 
 def render(beside: Beside, run: Run, since: str, sha256: str) -> bytes:
@@ -72,7 +72,7 @@ atlasdb-timelock-held: {_quoted(kept)}
 
 
 def _quoted(text: str) -> str:
-    """As YAML: JSON's escapes, but that a character beyond 16 bits is one there, and not a pair."""
+    """Quoted for YAML: like JSON, except that a character beyond 16 bits is not split into a pair."""
     escaped = (json.dumps(each)[1:-1] if ord(each) < 0x10000 else f"\\U{ord(each):08x}" for each in text)
     return f'"{"".join(escaped)}"'
 
@@ -89,7 +89,7 @@ def is_intact(beside: Beside, marker: dict) -> bool:
 
 
 def is_original(beside: Beside, marker: dict) -> bool:
-    """Whether what lies where the configuration was is what lay there before the hold."""
+    """Whether the configuration file has the content that it had before the hold."""
     current = disk.read(beside.path)
     return current is not None and disk.sha256(current) == marker["sha256"]
 

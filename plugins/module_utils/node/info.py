@@ -111,7 +111,7 @@ def _embedded(node: Node) -> dict | None:
 
 
 def _which_file(node: Node) -> str | None:
-    """What the configuration file shares with no other file of any machine, however this one is reached."""
+    """An id of the configuration file that is unique across machines: boot, device and inode."""
     try:
         status = os.stat(node.install.path)
     except OSError:

@@ -163,7 +163,7 @@ class Probe:
         return sorted(found, key=lambda socket: (socket.remote, socket.local))
 
     def _likes(self, look: Look) -> list[str]:
-        """Only of what no other process on the host is like: two services may be called in the same way."""
+        """The likeness of each main process, unless a process outside the service has the same one."""
         main = look.state.main & set(look.pids)
         likes = {self._processes.likeness(pid) for pid in main} - {None}
         others = {self._processes.likeness(pid) for pid in self._processes.all() if pid not in look.pids}

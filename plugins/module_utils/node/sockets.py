@@ -62,11 +62,11 @@ class Sockets:
         self._root = root
 
     def table(self) -> Table:
-        """Of our own network namespace. Raises Refusal probe-blind where it cannot be read."""
+        """The sockets of our network namespace. Raises Refusal probe-blind where it cannot be read."""
         return self._table("self")
 
     def table_of(self, pid: int, own: Table) -> Table:
-        """Of the network namespace of process ``pid``: ``own``, where it is ours."""
+        """The sockets of the network namespace of process ``pid``; ``own`` if that is our namespace."""
         ours, its = self._namespace("self"), self._namespace(str(pid))
         return own if ours and ours == its else self._table(str(pid))
 

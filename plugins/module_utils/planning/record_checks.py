@@ -22,7 +22,7 @@ _UNFINISHED = {
 
 
 def of_another_way(began: str | None, direction: str, name: str) -> Refusal | None:
-    """What speaks against a run in ``direction``, where one that ``began`` in another, if any, did not end.
+    """The refusal of a run in ``direction`` while an unfinished run ``began`` in another direction.
 
     From the middle of a migration there is a way back.
     """

@@ -23,7 +23,7 @@ from .numbers import behind, of_left_namespace
 from .record_checks import after_a_loss
 
 OWN_NAMESPACES = ("namespace", "rename_to", "renamed_from")
-"""Under what a record names namespaces that are the service's own."""
+"""The keys of a record that name the service's own namespaces."""
 
 
 def own_namespaces(

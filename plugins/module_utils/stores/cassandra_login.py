@@ -159,7 +159,7 @@ class CassandraLogins:
         return found
 
     def _held(self, role: _Role) -> dict:
-        """What of a role reaches the keyspace; a membership does, whatever the other role has."""
+        """The rights of a role that reach the keyspace. Every membership in another role counts."""
         own = f"data/{self._keyspace}"
         rights = {
             resource: rights

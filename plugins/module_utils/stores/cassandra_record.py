@@ -205,7 +205,7 @@ def covers(replication: dict, other: dict, nodes: dict) -> bool:
 
 
 def together(replications: list, nodes: dict) -> dict:
-    """One that covers each of ``replications``, of which there is one at least."""
+    """A replication that covers all of ``replications``, which must not be empty."""
     if all(one == replications[0] for one in replications):
         return replications[0]
     copies = [_copies(one, nodes) for one in replications]

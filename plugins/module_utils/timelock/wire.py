@@ -114,7 +114,7 @@ def parse_names(text: str) -> list[str]:
 
 
 def _json(text):
-    """What JSON says; ValueError for what is none, or nests deeper than Python reads."""
+    """The parsed JSON. Raises ValueError if it is invalid or nested too deeply."""
     try:
         return json.loads(text)
     except RecursionError:
