@@ -104,3 +104,8 @@ def test_only_groups_that_mean_something_hold_hosts(inventory):
     for name in services:
         names = {variables(inventory, host)["atlasdb_service_name"] for host in made.get_hosts(name)}
         assert names == {name}
+
+
+def test_every_example_leaves_the_last_node_of_an_election_time_to_stop(inventory):
+    for host in inventory[0].get_hosts("atlasdb_services"):
+        assert variables(inventory, host).get("atlasdb_stop_timeout", 120) >= 120
