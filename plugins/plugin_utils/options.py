@@ -196,34 +196,38 @@ def refuse_options(variables: Mapping, value_of: Callable, only: tuple[str, ...]
 
     ``value_of`` resolves a variable. With ``only``, no other options are checked.
     """
-    wrong, do = [], _DO
-    for words, (fits, names) in KINDS.items():
+    wrong = []
+    for kind, (_fits, names) in KINDS.items():
         for name in names if only is None else set(names).intersection(only):
-            if name not in variables:
-                continue
             try:
-                value = value_of(variables[name])
-                if value is None and _needs_value(name, variables, value_of):
-                    wrong.append(f"{name} has no value")
-                    do = "Give it a value, or remove its line."
-                elif not fits(value):
-                    shown = "" if words in _MAY_HOLD_SECRETS or _has_password(value) else f"{value!r}, which is "
-                    wrong.append(f"{name} is {shown}not {words}")
-                    do = _AS_JSON if words.startswith(("a list", _DICTIONARY)) else do
-                elif name == "atlasdb_version" and _may_have_lost_a_zero(value):
-                    wrong.append(f"{name} was read as the number {value}, and may have been written {value}0")
-                    do = "Write all three parts of the version, such as 0.910.0."
-                elif name in _WRITTEN and value and _becomes_inventory(str(value), variables, value_of):
-                    wrong.append(f"{name} is {value}, which Ansible would read as part of the inventory")
-                    do = "Name a place outside the inventory's folder, or begin the name with a dot."
+                if name in variables and (fault := _fault(name, kind, variables, value_of)):
+                    wrong.append(fault)
             except (AnsibleError, UndefinedError) as error:
                 # The modules have defaults for a node's options.
                 if not (isinstance(error, AnsibleValueOmittedError) and name.startswith("atlasdb_")):
                     said = unread(error)
-                    wrong.append(f"{name} cannot be read: {said}")
-                    do = do_for({"msg": f"template: {said}"})
+                    wrong.append((f"{name} cannot be read: {said}", do_for({"msg": f"template: {said}"})))
     if wrong:
-        raise Refusal("inventory-vars-invalid", f"{'; '.join(sorted(wrong))}.", do)
+        found, advice = zip(*sorted(wrong))
+        do = " ".join(one for one in dict.fromkeys(advice) if one != _DO)
+        raise Refusal("inventory-vars-invalid", f"{'; '.join(found)}.", do or _DO)
+
+
+def _fault(name: str, kind: str, variables: Mapping, value_of: Callable) -> tuple[str, str] | None:
+    """What is wrong with the option ``name``, and what to do. ``kind`` is a key of KINDS."""
+    value, (fits, _names) = value_of(variables[name]), KINDS[kind]
+    if value is None and _needs_value(name, variables, value_of):
+        return f"{name} has no value", "Write a value after the colon, or remove that line."
+    if not fits(value):
+        shown = "" if kind in _MAY_HOLD_SECRETS or _has_password(value) else f"{value!r}, which is "
+        return f"{name} is {shown}not {kind}", _AS_JSON if kind.startswith(("a list", _DICTIONARY)) else _DO
+    if name == "atlasdb_version" and _may_have_lost_a_zero(value):
+        found = f"{name} was read as the number {value}, and may have been written {value}0"
+        return found, "Write all three parts of the version, such as 0.910.0."
+    if name in _WRITTEN and value and _becomes_inventory(str(value), variables, value_of):
+        found = f"{name} is {value}, which Ansible would read as part of the inventory"
+        return found, "Name a place outside the inventory's folder, or begin the name with a dot."
+    return None
 
 
 def _may_have_lost_a_zero(version: object) -> bool:

@@ -198,3 +198,8 @@ def test_a_version_of_which_yaml_makes_another_one_is_refused(written):
     refuse_options({"atlasdb_version": written}, value_of)
     with pytest.raises(Refusal, match="all three parts"):
         refuse_options({"atlasdb_version": yaml.safe_load(written)}, value_of)
+
+
+def test_each_of_several_slips_keeps_its_advice():
+    with pytest.raises(Refusal, match=r"remove that line\. Write all three parts"):
+        refuse_options({"atlasdb_after_start_tasks": None, "atlasdb_version": 0.91}, value_of)
