@@ -297,7 +297,7 @@ def test_without_a_quorum_of_timelock_a_service_is_put_back_and_without_its_post
             lab.postgres.start()
         assert not run.ok
         assert "kvs-unreachable" in run.codes, run.tail
-        left = f"the nodes stay held. Run migrate.yml when it answers. Of its nodes {node.name} is held, and down."
+        left = f"the nodes stay held. Run migrate.yml again when it answers. Of its nodes {node.name} is held, and down"
         assert any(left in line for line in run.verdict), run.tail
         assert node.config_path.read_text().startswith("# held by atlasdb.timelock")
         assert node.process() is None

@@ -78,8 +78,15 @@ def leave(do: Do, given: dict, seen: dict) -> None:
     seen.update({key: left[key] for key in ("way", "as_it_was", "words")})
     if chosen["way"] in _WRITTEN_DOWN or (known["direction"] != MIGRATE and chosen["way"] != "untouched"):
         changes = {"unfinished": not left["as_it_was"], "outcome": left["words"]}
-        write_down(do, known, "released" if left["as_it_was"] else "noted", may_fail=True, changes=changes)
+        written = write_down(do, known, "released" if left["as_it_was"] else "noted", may_fail=True, changes=changes)
+        if way == "forward" and written.get("code") == "operator-lock-lost":
+            seen.update(code=written["code"], words=f"{written['code']}: {_TAKEN_OVER}")
 
+
+_TAKEN_OVER = (
+    "the store is invalidated, and this run has lost its lock. Another run may have started the nodes, so stop nothing."
+    " Run status.yml"
+)
 
 _WRITTEN_DOWN = ("back", "forward")
 """Ways of which the store has answered, and is what the run takes it for."""
