@@ -34,7 +34,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Re
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.outcome import ended
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server import configuration
 from ansible_collections.atlasdb.timelock.plugins.module_utils.steps import for_role
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.command_line import command_for
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.command_line import command_for, to_type
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.maker import made_by, now
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.options import refuse_options, unread
 from jinja2 import Undefined, UndefinedError
@@ -72,7 +72,7 @@ def server_urls(hosts, hostvars, protocol, port, context_path):
 
         address = str(said("timelock_server_address", None) or said("ansible_host", host)).strip("[]")
         address = f"[{address}]" if ":" in address else address
-        path = str(said("timelock_context_path", context_path)).strip("/")
+        path = str(said("timelock_context_path", context_path) or "").strip("/")
         base = f"{said('timelock_protocol', protocol)}://{address}:{said('timelock_port', port)}"
         urls.append(f"{base}/{path}" if path else base)
     return urls
@@ -375,6 +375,7 @@ class FilterModule:
             "handover_steps": for_role,
             "run_verdict": run_verdict,
             "fleet_status": fleet_status,
+            "to_type": to_type,
             "run_document": run_document,
             "server_configuration": server_configuration,
         }

@@ -40,6 +40,12 @@ def command_for(do: str) -> str | None:
     return typed(do, context.CLIARGS)
 
 
+def to_type(playbook: str, purpose: str) -> list[str]:
+    """Two lines: one that begins with the ``purpose``, and the command for ``playbook``."""
+    values = any(not given.startswith("@") for given in context.CLIARGS.get("extra_vars") or ())
+    return [f"{purpose}, type{', with the same -e as before' if values else ''}:", command_for(playbook) or playbook]
+
+
 def typed(do: str, called: Mapping[str, Any]) -> str | None:
     """The same for a run that was ``called`` with these options of ansible-playbook.
 

@@ -18,12 +18,12 @@ import json
 import mmap
 import os
 
-from ansible import constants, context
+from ansible import constants
 from ansible.utils.display import Display
 from ansible_collections.atlasdb.timelock.plugins.module_utils import journal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.printable import printable
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.outcome import left_down
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.command_line import command_for
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.command_line import command_for, to_type
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.run_reports import write_from_journal
 
 _NOTE = mmap.mmap(-1, 8192)
@@ -72,9 +72,7 @@ def last_words(lines: list, playbook: str) -> list[str]:
     ]
     if not said:
         return []
-    typed = any(not given.startswith("@") for given in context.CLIARGS.get("extra_vars") or ())
-    how = "To go on, type, with the same -e as before:" if typed else "To go on, type:"
-    return ["The run has ended in the middle, and put nothing back.", *said, how, command_for(playbook) or playbook]
+    return ["The run has ended in the middle, and put nothing back.", *said, *to_type(playbook, "To go on")]
 
 
 def _time(since: str | None) -> str:

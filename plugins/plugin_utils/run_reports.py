@@ -16,6 +16,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.handov
     write,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.killed import is_over, told_by, without_report
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.command_line import command_for
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.maker import made_by, now
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.report_page.page import page
 
@@ -23,6 +24,7 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.report_page.page 
 def report_now(params: dict) -> dict:
     """The report as a document. Raises OSError."""
     by = made_by()
+    params = {**params, "command": command_for(params["playbook"])}
     return report_of(params, now(), {**by, "user": params.get("of") or by["user"]})
 
 

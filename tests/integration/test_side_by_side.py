@@ -69,7 +69,7 @@ def story(lab, tmp_path_factory):
             told.failed.wait()
         finally:
             told.failed.kill()
-        told.failed.report, _page = services.report()
+        told.failed.report, told.failed.page = services.report()
         told.modes = services.modes()
 
         go_on_with()
@@ -99,6 +99,12 @@ def test_no_service_begins_while_one_that_has_failed_is_put_back(story):
     assert f"{second}: failed" in lines and f"{second}: put back: the service runs as before." in lines
     assert [f"{name}: not begun" for name in others] == lines[-2:]
     assert list(story.modes.values()) == ["timelock", "embedded", "embedded", "embedded"]
+
+
+def test_output_and_report_of_a_failure_have_the_command_that_goes_on(story):
+    command = f"ansible-playbook -i {story.fleet.inventory} playbooks/migrate.yml"
+    assert command in story.failed.output and command in story.failed.page
+    assert story.report["command"] is None
 
 
 def test_the_output_has_a_line_for_each_service_and_step(story):

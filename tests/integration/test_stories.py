@@ -26,6 +26,8 @@ def test_two_services_move_to_timelock_whatever_happens_and_back(lab, tmp_path):
         before = services.look()
         plan = services.play("plan.yml")
         assert plan.ok, plan.tail
+        command = f"ansible-playbook -i {services.inventory} playbooks/migrate.yml"
+        assert plan.said("Show what would be done")[-2:] == ["To migrate, type:", command]
         assert services.look() == before
         services.load()
 

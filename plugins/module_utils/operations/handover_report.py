@@ -15,6 +15,7 @@ from contextlib import suppress
 
 from .. import journal
 from ..planning.document import REPORT, document
+from ..planning.verdict import FAILED
 from ..report.history import history
 from ..report.outcome import ended
 from ..report.unchecked import unchecked
@@ -42,7 +43,7 @@ def file_of(params: dict, ending: str) -> str:
 def report_of(params: dict, made: str, by: dict) -> dict:
     """The report as a document; ``made`` and ``by`` as in ``document``. Raises OSError.
 
-    The run has ``ended`` now, unless ``params`` say when.
+    The run has ``ended`` now, unless ``params`` say when. Their ``command`` goes on with a service that has failed.
     """
     lines = journal.by_service(journal.read(file_of(params, "jsonl")))
     plan = params["plan"]
@@ -52,6 +53,7 @@ def report_of(params: dict, made: str, by: dict) -> dict:
         ends[name] = {**told, "unchecked": unchecked(plan["services"][name], told, plan["servers"], params)}
     told = {key: params[key] for key in ("playbook", "server_version")}
     told["ended"] = params.get("ended") or made
+    told["command"] = params.get("command") if any(end["outcome"] == FAILED for end in ends.values()) else None
     return {**document(REPORT, plan, made, by, ends), **told}
 
 

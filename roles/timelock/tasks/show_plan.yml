@@ -8,6 +8,7 @@
       {{ timelock_first_plan.table + [timelock_pace] * (timelock_at_once | int > 1) + timelock_first_plan.expected.lines
          + [timelock_slow] * (timelock_widest | int > ansible_forks)
          + [timelock_believed] * (timelock_unverified | length > 0)
+         + ('migrate.yml' | atlasdb.timelock.to_type('To migrate') if timelock_may_begin else [])
          + (timelock_first_plan.diff_lines if ansible_diff_mode else [])
          + ([timelock_first_plan.left_out | join(', ') ~ ' left out:'] + timelock_first_plan.reasons
             if timelock_first_plan.left_out | length > 0 else []) }}
@@ -15,6 +16,9 @@
   vars:
     timelock_at_once: "{{ hostvars['localhost'].timelock_at_once }}"
     timelock_widest: "{{ hostvars['localhost'].timelock_widest }}"
+    timelock_may_begin: >-
+      {{ timelock_applied_plan is not defined and not timelock_first_plan.refused
+         and 'migrate' in timelock_first_plan.services.values() | map(attribute='todo') }}
     timelock_pace: "Each service goes through its steps by itself, {{ timelock_at_once }} at a time."
     timelock_slow: >-
       Warning: the largest wave has {{ timelock_widest }} nodes, and Ansible has {{ ansible_forks }} forks: its nodes

@@ -29,7 +29,7 @@
   run_once: true
   # Of the fleet nothing has changed.
   changed_when: false
-  when: timelock_status_file | length > 0
+  when: timelock_status_file is truthy
 
 - name: Fail if the state of a service is wrong
   ansible.builtin.fail:

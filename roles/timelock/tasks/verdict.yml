@@ -19,4 +19,5 @@
       {{ atlasdb_service_name }} is not
       {{ 'brought back' if timelock_reversing else 'renamed' if timelock_renaming else 'migrated' }}:
       {{ timelock_verdict.services[atlasdb_service_name].outcome }}.
+      {{ timelock_playbook | atlasdb.timelock.to_type('When the cause is mended') | join(' ') }}
   when: atlasdb_service_name | default('') in timelock_verdict.not_migrated
