@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from ansible.module_utils.common.validation import check_type_list
+from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import SSL_OPTIONS
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node_look import describe
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.client_config_info import (
     ARGUMENT_SPEC,
@@ -27,7 +28,7 @@ preload(["filter.fleet"])
 def _absolute_files(timelock: dict | None) -> list:
     """The files on the node that the new configuration will name; a relative path is the service's own affair."""
     ssl = timelock["ssl"] if timelock else {}
-    paths = [ssl.get(key) for key in ("trustStorePath", "keyStorePath")]
+    paths = [ssl.get(key) for option, key in SSL_OPTIONS.items() if option.endswith("_path")]
     return [path for path in paths if path and path.startswith("/")]
 
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.fleet_plan import ARGUMENT_SPEC, fleet_plan
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.kept_plan import parse_plan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.workflow import JOB, refuse_job
 from ansible_collections.atlasdb.timelock.plugins.module_utils.printable import printable
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import boot_id
@@ -45,6 +46,8 @@ class ActionModule(JournalledLook, OperationAction):
         """The plan, refused where somebody has set what a run finds out, or has misspelt an option for this run."""
         try:
             refuse_options(task_vars, self._value_of, OF_THE_PLAN)
+            if isinstance(kept := self._task.args.get("kept"), str):
+                self._task.args = {**self._task.args, "kept": parse_plan(kept, "timelock_plan_file")}
         except Refusal as refusal:
             return refusal.result()
         given = self._look_at_inventory(task_vars)
@@ -55,7 +58,8 @@ class ActionModule(JournalledLook, OperationAction):
         # The play's own variables are the playbook's, which gives a role some of its own.
         left = unknown([place for place in given if place.where not in (EXTRA, OF_THE_PLAY)])
         refusals = refuse_misspelt(near), refuse_internal(self._loader), refuse_left_in_the_inventory(left)
-        astray = refuse_job(self._value_of(task_vars.get(JOB)), self._task.args.get("kept"), result["services"])
+        job = self._value_of(task_vars[JOB]) if JOB in task_vars else None
+        astray = refuse_job(job, self._task.args.get("kept"), result["services"])
         for refusal in filter(None, (*refusals, astray)):
             result = _refused(result, refusal)
         return {**result, "table": [*result["table"], *warnings_of(near)]} if near else result

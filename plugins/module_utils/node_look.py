@@ -127,7 +127,7 @@ class NodeConfig:
         if embedded:
             return to_embedded(self.install, self.runtime, self.former, **about)
         if self._rendered is None:
-            return to_timelock(self.install, self.runtime, **about)
+            return to_timelock(self.install, self.runtime, names=self._names, **about)
         about["harmless_keys"] = said["harmless_keys"]
         return templated(self.read(), self.install, self._rendered, self.runtime, **about)
 

@@ -161,7 +161,7 @@ config:
     quorum:
       description:
         - How many nodes of the service must be up before one of them gives out timestamps, by its leader block; with
-          O(reverse) by the one that it would have. Else 1.
+          O(reverse) by the one that it would have. It is 1 without that block, and 0 if placeholders hide it.
       type: int
     punch_interval:
       description: What the file has as C(punchIntervalMillis), as it is written there; null where it has none.

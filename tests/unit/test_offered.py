@@ -9,6 +9,7 @@
 from __future__ import annotations
 
 import ast
+import functools
 import json
 from pathlib import Path
 
@@ -19,6 +20,7 @@ ROOT = Path(__file__).parents[2]
 RELEASED = json.loads(Path(__file__).with_name("offered-0.1.0.json").read_text(encoding="utf-8"))
 
 
+@functools.cache
 def offered(root: Path) -> dict:
     """Everything that somebody may have written down in an inventory, a playbook or a program, by kind and name."""
     plugins = root / "plugins"

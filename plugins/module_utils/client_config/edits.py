@@ -106,7 +106,7 @@ def _unique(changes: list) -> list:
 def _indent(document: Document, offset: int) -> str:
     indent = document.text[document.line_start(document.line(offset)) : offset]
     if indent.strip(" "):
-        raise unsafe(f"in line {document.line(offset) + 1} something stands before the key.")
+        raise unsafe(f"in line {document.line(offset) + 1} of {document.name} something stands before the key.")
     return indent
 
 
@@ -152,7 +152,7 @@ def _flow_removal(document: Document, entry: Entry) -> tuple:
     text, start = document.text, entry.key.start
     comma = _BLANKS_AND_COMMENTS.match(text, _end(entry)).end()
     if text[comma : comma + 1] != ",":
-        raise unsafe(f"no comma follows {entry.key.value}.")
+        raise unsafe(f"no comma follows {entry.key.value} ({entry.key.place}).")
     end = comma + 1
     while text[end : end + 1] in (" ", "\t"):
         end += 1
@@ -166,7 +166,7 @@ def _flow_removal(document: Document, entry: Entry) -> tuple:
 def _flow_addition(document: Document, mapping: Mapping, new: dict) -> tuple:
     brace = _PROPERTIES_AND_BRACE.match(document.text, mapping.start)
     if not brace:
-        raise unsafe(f"the block in line {document.line(mapping.start) + 1} does not begin with a brace.")
+        raise unsafe(f"a block does not begin with a brace ({mapping.place}).")
     pairs = [f"{flow(key)}: {flow(value)}" for key, value in new.items()]
     if not mapping.entries:
         return brace.end(), brace.end(), ", ".join(pairs)
@@ -183,7 +183,7 @@ def _filling(document: Document, mapping: Mapping, entry: Entry, value) -> list:
     text = document.text
     colon = _BLANKS_AND_COMMENTS.match(text, entry.key.end).end()
     if text[colon : colon + 1] != ":" or entry.value.anchor:
-        raise unsafe(f"{entry.key.value} in line {document.line(entry.key.start) + 1} has an unusual form.")
+        raise unsafe(f"{entry.key.value} has an unusual form ({entry.key.place}).")
     end = entry.value.end if entry.value.value else colon + 1
     if mapping.flow or not value or not isinstance(value, dict):
         return [(colon + 1, end, f" {flow(value)}")]

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 
 from ..refusal import Refusal
 from .blocks import Block
-from .documents import Alias, Document, Entry, Mapping, Scalar
+from .documents import Alias, Document, Entry, Mapping, Scalar, at
 
 _BY_HAND = "Write that part in plain block style, or give the whole file with atlasdb_config_template."
 
@@ -54,7 +54,7 @@ class Plan:
         """The same for the mapping under ``name`` in ``block``."""
         inner = block.node.entry(name).value
         if isinstance(inner, Alias):
-            raise unsafe(f"{name} in {block.pointer} is an alias of something else.")
+            raise unsafe(f"{name} in {block.pointer} is an alias of something else{at(inner)}.")
         self._may_change(block, block.node)
         self._put(block, inner, key, value)
 
@@ -89,7 +89,7 @@ class Plan:
         if entry is None:
             self.added.append((mapping, key, value))
         elif not isinstance(entry.value, Scalar):
-            raise unsafe(f"{key} in {block.pointer} is not a single value.")
+            raise unsafe(f"{key} in {block.pointer} is not a single value{at(entry.key)}.")
         else:
             self.filled.append((mapping, entry, value))
 
@@ -97,12 +97,12 @@ class Plan:
         used = {alias.anchor for alias in self.document.aliases}
         for node in [*block.above, mapping]:
             if node.anchor in used:
-                raise unsafe(f"{block.pointer} stands under the anchor &{node.anchor}, which is used elsewhere too.")
+                raise unsafe(f"{block.pointer} is under the anchor &{node.anchor}, used elsewhere too{at(node)}.")
         if mapping.entry("<<"):
-            raise unsafe(f"{block.pointer} merges other keys in with <<.")
+            raise unsafe(f"{block.pointer} merges other keys in with <<{at(mapping)}.")
 
     def _may_go(self, entry: Entry) -> None:
         for alias in self.document.aliases:
             inside = entry.key.start <= alias.start < entry.value.end
             if not inside and entry.key.start <= alias.target.start < entry.value.end:
-                raise unsafe(f"{entry.key.value} holds the anchor &{alias.anchor}, which is used elsewhere too.")
+                raise unsafe(f"{entry.key.value} holds the anchor &{alias.anchor}, used elsewhere too{at(entry.key)}.")

@@ -76,6 +76,7 @@ def to_timelock(
     runtime_root: str | None = None,
     login: NewLogin | None = None,
     overrides: dict | None = None,
+    names: tuple[str, str] = ("The file", RUNTIME_FILE),
 ) -> Transformed:
     """The files of a node with ``timelock`` in them, and ``login`` where there is one, and without what keeps a service
     embedded.
@@ -84,7 +85,7 @@ def to_timelock(
     on the servers go into the runtime block, created where ``runtime_root`` names one that is not there; where no
     runtime block is known at all, they go into the install configuration, which every version reads.
     ``runtime_text`` is None for a service with one file. ``overrides`` of kvs say the namespace where only the service
-    itself could resolve it; then it is written down.
+    itself could resolve it; then it is written down. ``names`` are what refusals call the two files.
 
     Lines that are not of the migration stay byte for byte. A second time changes nothing. Raises Refusal:
     ``config-invalid`` (also for files that cannot be edited safely), ``config-namespace-*``,
@@ -99,7 +100,7 @@ def to_timelock(
     def plan(install: Document, runtime: Document | None) -> _Work:
         return _Work(install, runtime, root, runtime_root, shape, wanted, login, overrides)
 
-    work = plan(parse(install_text), parse(runtime_text, RUNTIME_FILE) if runtime_text is not None else None)
+    work = plan(parse(install_text, names[0]), parse(runtime_text, names[1]) if runtime_text is not None else None)
     install, runtime = edited(work.install), edited(work.runtime) if work.runtime else None
     proven = proved(work.install, install), proved(work.runtime, runtime) if work.runtime else None
     again = plan(*proven)
@@ -212,7 +213,7 @@ def tls_problems(ssl: dict) -> list[Problem]:
     said = {option: str(ssl.get(key) or "") for option, key in SSL_OPTIONS.items()}
     wrong = {}
     for kind, path in (("trust_store_type", "trust_store_path"), ("key_store_type", "key_store_path")):
-        if said[kind] not in ("", *_STORE_TYPES) and not is_unresolved(said[kind]):
+        if said[kind].upper() not in ("", *_STORE_TYPES) and not is_unresolved(said[kind]):
             wrong[kind] = f"is {said[kind]}", f"Write one of {', '.join(_STORE_TYPES)}."
         if said[path].startswith("~"):
             wrong[path] = f"is {said[path]}, and Java does not expand ~", "Write the whole path."

@@ -154,6 +154,8 @@ def _namespace_words(plan: dict) -> str:
 
 def _timelock_words(plan: dict) -> str:
     """What only the counter of its namespace would tell is refused later, where it was not asked for."""
+    if not plan["namespace"] and plan["timelock"] == "free":
+        return "?"
     asked = plan["fresh_timestamp"] is not None or plan["timelock"] == "unusable"
     return plan["timelock"] if asked else f"{plan['timelock']}, not asked"
 

@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+import json
+
 from ..bound import MAX_LONG, parse_number
 from ..identity import later_identity
 from ..refusal import Refusal
@@ -24,6 +26,17 @@ _OF_A_RUN = ("nodes", "namespace", "version", "migration")
 """What an unfinished run leaves as it was."""
 
 _NEEDED = {*_NAMES, "diffs", "todo", "identity", "bound"}
+
+
+def parse_plan(text: str, name: str) -> dict:
+    """The plan in the ``text`` of the file ``name``. Raises Refusal ``plan-stale``."""
+    try:
+        plan = json.loads(text.lstrip("\ufeff"))
+    except ValueError as error:
+        raise Refusal("plan-stale", f"{name} is not JSON: {error}.") from None
+    if not isinstance(plan, dict):
+        raise Refusal("plan-stale", f"{name} holds no plan.")
+    return plan
 
 
 def hold_to(kept: dict, name: str, plan: dict) -> dict:

@@ -12,6 +12,7 @@ from collections.abc import Iterable, Mapping
 from ..refusal import Refusal
 from .document import FORMAT, PLAN
 from .facts import MIGRATE
+from .kept_plan import parse_plan
 
 JOB = "timelock_workflow_job"
 """The variable that tells a job the ``plan`` by its run, and its own ``services``."""
@@ -27,10 +28,10 @@ def read_plan(path: str) -> dict:
     do = "Run plan.yml with the same timelock_plan_file until it refuses nothing."
     try:
         with open(path, encoding="utf-8") as file:
-            plan = json.load(file)
+            plan = parse_plan(file.read(), f"The file {path}")
     except (OSError, ValueError) as error:
         raise Refusal("plan-stale", f"The file {path} cannot be read: {error}.", do) from None
-    if not isinstance(plan, dict) or (plan.get("format"), plan.get("kind")) != (FORMAT, PLAN):
+    if (plan.get("format"), plan.get("kind")) != (FORMAT, PLAN):
         raise Refusal("plan-stale", f"The file {path} holds no plan.", do)
     if plan["refused"]:
         raise Refusal("plan-stale", f"The plan in {path} is refused.", do)

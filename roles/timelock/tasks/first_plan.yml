@@ -36,7 +36,7 @@
     timelock_plan_hosts: "{{ groups['atlasdb_services'] | default([]) }}"
     timelock_plan_playing: "{{ ansible_play_hosts_all }}"
     timelock_plan_kept: >-
-      {{ lookup('ansible.builtin.file', timelock_applied_plan | expanduser | realpath) | from_json
+      {{ lookup('ansible.builtin.file', timelock_applied_plan | expanduser | realpath)
          if timelock_applied_plan | default('') else none }}
   run_once: true
 

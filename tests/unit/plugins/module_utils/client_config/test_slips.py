@@ -82,12 +82,12 @@ def test_a_server_that_is_no_url_is_refused_with_the_right_form_and_without_a_pa
 @pytest.mark.parametrize(
     ("ssl", "keys"),
     [
-        ({"trustStoreType": "P12", "keyStoreType": "pem"}, ["trustStoreType", "keyStoreType"]),
+        ({"trustStoreType": "P12", "keyStoreType": "crt"}, ["trustStoreType", "keyStoreType"]),
         ({"trustStorePath": "~/trust.jks"}, ["trustStorePath"]),
         ({"keyStorePath": "/key.jks", "keyStorePassword": None}, ["keyStorePassword"]),
         ({"keyStorePath": "/key", "keyStoreType": "JKS"}, ["keyStorePassword"]),
         ({"keyStorePath": "/key.jks", "keyStorePassword": "secret", "trustStoreType": "PEM"}, []),
-        ({"keyStorePath": "/key.pem", "trustStoreType": "${TYPE}"}, []),
+        ({"keyStorePath": "/key.pem", "keyStoreType": "pem", "trustStoreType": "${TYPE}"}, []),
     ],
 )
 def test_tls_settings_with_which_no_client_starts_are_named(ssl, keys):
@@ -106,3 +106,11 @@ def test_blocks_that_exclude_each_other_are_named_with_file_and_line():
     config = read_config(f"{POSTGRES}  leader: {{leaders: [a]}}\n", runtime, names=("/install.yml", "/runtime.yml"))
     ((_code, found),) = config.problems
     assert found.endswith("(line 2 of /runtime.yml).")
+
+
+def test_what_cannot_be_edited_is_named_with_file_and_line():
+    text = f"{POSTGRES}  leader: {{leaders: &all [a]}}\nhosts: *all\n"
+    timelock = TimelockBlock(["https://tl:8421"], TRUST)
+    with pytest.raises(Refusal) as raised:
+        to_timelock(text, None, version="0.905.0", timelock=timelock, names=("/install.yml", ""))
+    assert raised.value.found.endswith("(line 5 of /install.yml).")

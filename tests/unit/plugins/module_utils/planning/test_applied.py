@@ -10,6 +10,8 @@ import json
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.kept_plan import parse_plan
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 NAMES = ["orders-1", "orders-2", "orders-3"]
@@ -190,3 +192,10 @@ def test_what_is_wrong_with_the_whole_fleet_cannot_be_skipped():
 def test_with_every_service_refused_nothing_is_skipped():
     planned = plan(store=fleets.store(code="bound-absent", state="absent", bound=None, reason="No."), skip_refused=True)
     assert (planned["refused"], planned["left_out"]) == (True, [])
+
+
+@pytest.mark.parametrize("text", ["", "all:\n  hosts:", '{"format": "atlasdb', "[]", "null"])
+def test_a_file_that_holds_no_plan_is_refused_with_a_code(text):
+    with pytest.raises(Refusal) as raised:
+        parse_plan(text, "plan.json")
+    assert raised.value.code == "plan-stale"

@@ -39,7 +39,7 @@ def explained(heading):
 @pytest.mark.parametrize("kind", [PLAN, STATUS, REPORT])
 def test_every_key_of_the_document_is_explained(kind):
     made = document(kind, planned(), MADE, BY, {"orders": {}} if kind == REPORT else None)
-    assert set(made) | {"playbook", "server_version", "ended"} == explained("The document")
+    assert set(made) | {"playbook", "server_version", "ended", "command"} == explained("The document")
     assert set(made["services"]["orders"]) | {"end"} == explained("A service")
     assert set(made["services"]["orders"]["status"]) == explained("`status`")
 

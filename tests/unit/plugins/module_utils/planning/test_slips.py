@@ -45,6 +45,7 @@ def test_a_list_with_fewer_servers_than_a_cluster_has_is_noted(count):
         ("unreachable", "Host key verification failed.", "known_hosts"),
         ("unreachable", "Failed to create temporary directory. mkdir: Permission denied", "ansible_remote_tmp"),
         ("failed", "Error while resolving value for 'kvs': 'vault_password' is undefined", "Define that variable"),
+        ("failed", "Module result deserialization failed: No start of json char found", "ansible_python_interpreter"),
         ("failed", "The module interpreter '/opt/templates/python' was not found.", "ansible_python_interpreter"),
         ("failed", "sudo: sorry, you must have a tty to run sudo", "timelock_pipelining"),
     ],

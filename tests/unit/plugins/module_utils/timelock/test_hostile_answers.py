@@ -62,7 +62,7 @@ def test_nothing_that_a_server_says_reaches_a_message_but_what_timelock_says(mak
     reply = (200, {"Content-Type": f"text/{nasty}", "Server": nasty}, f"{nasty} hunter2 {{{{ 7 * 7 }}}}")
     cluster.script_all("/leader/ping", reply)
     with pytest.raises(Refusal) as raised:
-        client(cluster.urls, deadline=0.5).nodes()
+        client(cluster.urls, deadline=1).nodes()
     said = str(raised.value)
     assert raised.value.code == "timelock-not-timelock" and said.isprintable()
     assert "hunter2" not in said and "7 * 7" not in said and len(said) < 1500
