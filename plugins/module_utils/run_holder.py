@@ -39,7 +39,9 @@ def _start_of(pid: int) -> str | None:
     """The start time of process ``pid`` in clock ticks since the boot, or None where it does not run."""
     try:
         with open(f"/proc/{pid}/stat", encoding="utf-8", errors="replace") as source:
-            return source.read().rpartition(")")[2].split()[19]
+            fields = source.read().rpartition(")")[2].split()
+        # An orphan that has ended stays a zombie until process 1 waits for it, which in a container may be never.
+        return None if (fields[0], fields[17]) == ("Z", "1") else fields[19]
     except (OSError, IndexError):
         return None
 

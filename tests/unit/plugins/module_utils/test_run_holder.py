@@ -42,6 +42,14 @@ def test_a_process_that_has_ended_is_gone(ended):
     assert holder_gone(ended)
 
 
+def test_a_process_that_has_ended_is_gone_before_anybody_has_waited_for_it():
+    with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as process:
+        holder = holder_of("one", process.pid)
+        process.kill()
+        os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOWAIT)
+        assert holder_gone(holder)
+
+
 def test_a_process_whose_number_another_one_has_now_is_gone():
     assert holder_gone({**holder_of("one", os.getpid()), "start": "1"})
 
