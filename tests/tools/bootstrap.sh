@@ -18,7 +18,8 @@ candidates() {
     fi
     local name
     for name in python3.11 python3.12 python3.13 python3.14 python3; do
-        type -ap "$name" || true
+        # The system's own comes first: it is built with optimisations, and a version manager's mostly is not.
+        type -ap "/usr/bin/$name" "$name" || true
     done
 }
 
