@@ -41,6 +41,7 @@ kept of a node, KiB |
 {rows}
 
 - *One service* is the time from its first task to the next service's. With one in the inventory there are five runs.
+  The first service of a run takes most of a second more than the others, since Ansible packs its modules then.
 - *Memory* is the peak of `ansible-playbook` with its workers (proportional set size, read once a second).
 - *Kept of a node* is the result of the look at it, as JSON.
 - The budgets at 1,000 services: 60 s for the rest of the plan, 10 % more for one service, and 1 GiB.

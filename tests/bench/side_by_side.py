@@ -9,7 +9,6 @@ usage: python -m bench.side_by_side [--table FILE]
 from __future__ import annotations
 
 import argparse
-import os
 import sys
 import tempfile
 import time
@@ -49,10 +48,9 @@ back.
 |---|---|---|---|
 {nights}
 
-- The nodes, the stores and TimeLock share the controller's processors here. So outages grow once more services move
-  than there are processors.
+- The nodes, the stores and TimeLock share the controller's processors here. The lab's nodes start at once, so
+  a run hardly waits: it gains little by more services at a time, and their outages grow.
 - Machine: {machine}. Local connections, 10 forks.
-- Load of the machine: {load:.1f} at the beginning.
 """
 
 
@@ -82,7 +80,7 @@ def night(lab: Lab, folder: Path, at_once: int) -> str:
         run = services.play("migrate.yml", **AS_A_USER)
         seconds = time.monotonic() - began
         ends = [service["end"]["outcome"] for service in services.report()[0]["services"].values()]
-        assert sorted(ends) == ["failed", "failed", "left out", *["migrated"] * (NIGHT - 3)], run.tail
+        assert sorted(ends) == ["failed", "failed", "left out", *["migrated"] * (NIGHT - 3)], "\n".join(run.said())
         Fleet(lab, folder / "mistaken", mistaken).assert_as_before()
         Fleet(lab, folder / "moved", [one for one in services.services if one not in mistaken]).assert_on_timelock()
         names = {service.name for service in services.services}
@@ -121,7 +119,6 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="python -m bench.side_by_side", description=__doc__.partition("\n")[0])
     parser.add_argument("--table", type=Path, help="the page whose section gets the results")
     options = parser.parse_args()
-    load = os.getloadavg()[0]
     paces, nights = [], []
     with tempfile.TemporaryDirectory(prefix="bench-") as name, new_lab(Path(name, "lab")) as lab:
         for number, (option, value) in enumerate(PACES):
@@ -130,7 +127,7 @@ def main() -> None:
         for at_once in (4, 2, 1):
             nights.append(night(lab, Path(name, f"night-{at_once}"), at_once))
             print(nights[-1], flush=True)
-    whole = SECTION.format(paces="\n".join(paces), nights="\n".join(sorted(nights)), machine=machine(), load=load)
+    whole = SECTION.format(paces="\n".join(paces), nights="\n".join(sorted(nights)), machine=machine())
     if options.table:
         write_section(options.table, whole)
 

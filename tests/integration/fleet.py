@@ -225,7 +225,7 @@ class Fleet:
 
     def report(self) -> tuple[dict, str]:
         """Of the last run that wrote one: the report, and the words of its page."""
-        path = max(self.reports.glob("*.json"), key=lambda path: path.stat().st_mtime_ns)
+        path = max(self.reports.glob("*.json"), key=lambda path: json.loads(path.read_text())["ended"])
         page = re.sub(r"<(style|svg).*?</\1>|<[^>]+>", " ", path.with_suffix(".html").read_text(), flags=re.DOTALL)
         return json.loads(path.read_text()), " ".join(html.unescape(page).split())
 

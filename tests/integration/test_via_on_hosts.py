@@ -56,6 +56,9 @@ def story(tmp_path_factory):
             told.migrated = _play_until_done("migrate.yml", told)
             told.modes = fleet.modes()
             told.status = fleet.play("status.yml")
+            if cassandra_here.WIDE:
+                told.repaired = fleet.play("repair.yml")
+                told.renamed = fleet.play("rename_namespace.yml", "--limit", "orders", "-e", "timelock_rename_to=shop")
             told.reversed = _play_until_done("reverse.yml", told)
         yield told
 
@@ -127,6 +130,12 @@ def test_the_next_run_ends_it_on_both_stores(story):
 def test_status_looks_the_same_way(story):
     assert story.status.ok, story.status.tail
     assert len([line for line in story.status.said() if " migrated " in line]) == 2
+
+
+@cassandra_here.only_wide
+def test_a_repair_looks_and_a_rename_goes_the_same_way(story):
+    assert story.repaired.ok, story.repaired.tail
+    assert story.renamed.verdict[0].startswith("orders: renamed, orders -> shop"), story.renamed.tail
 
 
 def test_the_way_back_leads_there_as_well_and_no_timestamp_went_back(story):
