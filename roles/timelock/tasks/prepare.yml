@@ -22,7 +22,7 @@
     timelock_plan_asks: false
     # What its engineer has read is what is done.
     timelock_plan_kept: >-
-      {{ {'servers': timelock_first_plan.servers, 'services': {atlasdb_service_name: timelock_planned} } }}
+      {{ {'servers': timelock_first_plan.servers, 'services': {atlasdb_service_name: timelock_planned}} }}
 
 - name: Take the service's lock
   atlasdb.timelock.handover_step:
