@@ -26,7 +26,7 @@ class Keeper:
 
     def __init__(self) -> None:
         # A worker's own socket would be closed while the run goes on.
-        self._ends = None if parent_process() else socket.socketpair()
+        self._ends = None if parent_process() else [end.detach() for end in socket.socketpair()]
 
     def sign(self, path: str) -> dict | None:
         """What a holder says of the locked file ``path``, whose name no other run uses; None where there is none."""
@@ -35,7 +35,8 @@ class Keeper:
         path = os.path.abspath(os.path.expanduser(os.path.expandvars(path)))
         try:
             if not os.path.exists(path):
-                _lock(path, self._ends[0])
+                with socket.socket(fileno=os.dup(self._ends[0])) as keeper:
+                    _lock(path, keeper)
             return {"path": path, "file": _identity(os.stat(path))}
         except OSError:
             return None

@@ -9,6 +9,7 @@ from __future__ import annotations
 import functools
 from difflib import SequenceMatcher, get_close_matches
 
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.workflow import JOB
 from ansible_collections.atlasdb.timelock.plugins.module_utils.printable import printable
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.internal_variables import (
@@ -40,7 +41,7 @@ def misspelt(places: list[Place]) -> dict[str, tuple[str, str]]:
     near = {name: option for name in given if (option := _meant(name, options))}
     if given.get(_LOOSE) == EXTRA:
         near[_LOOSE] = ""
-    own = internal_names() if near else set()
+    own = {JOB, *internal_names()} if near else set()
     return {
         name: (option, given[name])
         for name, option in near.items()

@@ -47,6 +47,8 @@ def given(where=EXTRA, **variables):
         ("timelock_report_folder", None),
         ("health_url", None),
         ("timelock_window", None),
+        ("timelock_workflow_job", None),
+        ("timelock_run", None),
     ],
 )
 def test_a_near_miss_is_told_from_a_name_of_ones_own(name, option):
