@@ -35,7 +35,7 @@ def holder_in(folder, keeper):
 def end(keeper):
     """What the end of this process would do."""
     for one in keeper._ends:
-        one.close()
+        os.close(one)
 
 
 @pytest.fixture
