@@ -93,7 +93,7 @@ def is_young(holder: dict) -> bool:
 def holder_gone(holder: dict) -> bool:
     """Whether ``holder`` was a run of this user on this boot of this machine, and its process does not run any more.
 
-    Of a run in another container its life sign tells. False wherever that is not known for sure.
+    The life sign tells whether a run in another container is gone. The answer is False in any doubt.
     """
     here = holder_of("", os.getpid())
 
