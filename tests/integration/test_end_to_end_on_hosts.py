@@ -27,44 +27,24 @@ def fleet(tmp_path_factory):
         yield made
 
 
-@pytest.fixture(scope="module")
-def founded(fleet):
-    return fleet.play("timelock_servers.yml")
-
-
-@pytest.fixture(scope="module")
-def migrated(fleet, founded):
-    assert founded.ok, founded.tail
-    return fleet.play("migrate.yml")
-
-
-@pytest.fixture(scope="module")
-def reversed_(fleet, migrated):
-    assert migrated.ok, migrated.tail
-    return fleet.play("reverse.yml")
-
-
-def test_the_role_makes_a_cluster_of_three_bare_hosts_with_its_data_outside_of_the_installation(fleet, founded):
+def test_a_cluster_is_founded_and_services_on_every_kind_of_store_move_there_and_back_without_a_secret_told(fleet):
+    founded = fleet.play("timelock_servers.yml")
     assert founded.ok, founded.tail
     assert founded.said("Say what was proved")
     for host in fleet.lab.timelock.hosts:
         assert (host.root / "srv/timelock/sqlite/sqliteData.db").exists()
         assert not (host.root / "opt/timelock/var/data/paxos").exists()
 
-
-def test_one_run_moves_services_on_every_kind_of_store_to_it(fleet, migrated):
+    migrated = fleet.play("migrate.yml")
     assert migrated.ok, migrated.tail
     ends = [line.partition(" ")[0] for line in migrated.verdict if ": migrated" in line]
     assert sorted(ends) == sorted(f"{name}:" for name in SERVICES)
     fleet.assert_migrated()
 
-
-def test_one_run_takes_all_of_them_back(fleet, reversed_):
+    reversed_ = fleet.play("reverse.yml")
     assert reversed_.ok, reversed_.tail
     fleet.assert_as_before()
 
-
-def test_no_run_told_a_secret(fleet, founded, migrated, reversed_):
     secrets = [service.settings.password for service in fleet.services]
     secrets.append(fleet.lab.timelock.variables()["timelock_server_keystore_password"])
     told = [run.output for run in (founded, migrated, reversed_)]

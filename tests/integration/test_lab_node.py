@@ -136,7 +136,7 @@ def test_the_old_configuration_with_a_leader_block_starts_there_and_hangs(lab, s
     by_hand.rename_column(lab, node.service.name)
     node.start()
     wait_for(lambda: "cannot read its bound" in (node.health() or ""), "its health says that it cannot read its bound")
-    assert "now returning a transaction manager" in node.log().rpartition("stopped")[2]
+    wait_for(lambda: "now returning a transaction manager" in node.log().rpartition("stopped")[2], "it logs its start")
     wait_for(lambda: "problem creating delegate" in node.log(), "its log tells why")
     with pytest.raises(TimeoutError):
         node.fresh(timeout=2)
