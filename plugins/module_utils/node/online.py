@@ -19,6 +19,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Re
 
 _FIRST_POLL_SECONDS = 0.02
 _LAST_POLL_SECONDS = 0.25
+_LOOK_SECONDS = 1.0
 # What was told to end, and had not when its stop was given up, gets so many times as long again, if not too long: other
 # services of its wave may be down meanwhile.
 _END_SHARE = 4
@@ -148,6 +149,11 @@ def _await_end(node: Node, marker: dict, effects: bool) -> bool:
     return waited
 
 
+def _pause(began: float) -> None:
+    seconds = (time.monotonic() - began) * _POLL_SHARE
+    time.sleep(min(max(seconds, _FIRST_POLL_SECONDS), _LAST_POLL_SECONDS))
+
+
 def wants_start(node: Node, state: str) -> bool:
     """Whether the service is to run now: a node that was put back only if it ran before it was held."""
     record = switching.read_record(node.install)
@@ -223,8 +229,12 @@ class Starting:
                 if command and look.running:
                     command.leave()
                 raise self._refuse(missing, look, outcome)
-            pause = (time.monotonic() - began) * _POLL_SHARE
-            time.sleep(min(max(pause, _FIRST_POLL_SECONDS), _LAST_POLL_SECONDS))
+            _pause(began)
+            # A look reads every process of the host, and so slows the service's start. Its health costs little.
+            while answer and not answer["ok"] and time.monotonic() < looked_at + _LOOK_SECONDS:
+                answer = health(self._node.service.health_url)
+                if not answer["ok"]:
+                    _pause(began)
 
     def _prove(self, look: Look, answer: dict | None) -> tuple[dict, tuple[str, str] | None]:
         seen = self._node.probe.sight(look)

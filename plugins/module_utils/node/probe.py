@@ -166,5 +166,5 @@ class Probe:
         """The likeness of each main process, unless a process outside the service has the same one."""
         main = look.state.main & set(look.pids)
         likes = {self._processes.likeness(pid) for pid in main} - {None}
-        others = {self._processes.likeness(pid) for pid in self._processes.all() if pid not in look.pids}
+        others = {self._processes.likeness(pid) for pid in set(self._processes.pids()) - set(look.pids)}
         return sorted(likes - others)

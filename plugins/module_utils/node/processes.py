@@ -92,16 +92,19 @@ class Processes:
 
     def all(self) -> dict[int, Process]:
         """Every living process, by its number."""
-        found = (self.get(int(name)) for name in os.listdir(self._root) if name.isdigit())
-        return {process.pid: process for process in found if process is not None}
+        return {process.pid: process for process in map(self.get, self.pids()) if process is not None}
+
+    def pids(self) -> list[int]:
+        """The number of every process, zombies included."""
+        return [int(name) for name in os.listdir(self._root) if name.isdigit()]
 
     def in_cgroup(self, cgroup: str) -> set[int]:
         """The numbers of all processes in this control group and those below it."""
-        return {int(name) for name in os.listdir(self._root) if name.isdigit() and self._is_in(name, cgroup)}
+        return {pid for pid in self.pids() if self._is_in(pid, cgroup)}
 
-    def _is_in(self, name: str, cgroup: str) -> bool:
+    def _is_in(self, pid: int, cgroup: str) -> bool:
         try:
-            lines = self._read(f"{name}/cgroup").decode("utf-8", "replace").splitlines()
+            lines = self._read(f"{pid}/cgroup").decode("utf-8", "replace").splitlines()
         except OSError:
             return False
         paths = (line.split(":", 2)[2] for line in lines)
@@ -159,8 +162,9 @@ class Processes:
 
     def likeness(self, pid: int) -> str | None:
         """Equal for two processes with the same arguments in the same folder; None where that cannot be told."""
-        arguments, folder = self.command_line(pid), self.working_folder(pid)
-        if not any(arguments) or not folder:
+        arguments = self.command_line(pid)
+        folder = any(arguments) and self.working_folder(pid)
+        if not folder:
             return None
         return hashlib.sha256("\0".join([folder, *arguments]).encode()).hexdigest()[:32]
 
@@ -190,13 +194,20 @@ class Processes:
 
     def _target(self, name: str) -> str:
         try:
-            return os.readlink(os.path.join(self._root, name))
+            return os.readlink(f"{self._root}/{name}")
         except OSError:
             return ""
 
     def _read(self, name: str) -> bytes:
-        with open(f"{self._root}/{name}", "rb", buffering=0) as file:
-            return file.read()
+        # A look reads two files of every process, and open() makes twice as many system calls.
+        descriptor = os.open(f"{self._root}/{name}", os.O_RDONLY)
+        try:
+            content = b""
+            while part := os.read(descriptor, 8192):
+                content += part
+            return content
+        finally:
+            os.close(descriptor)
 
 
 def _not_shown(what: str) -> Refusal:
