@@ -113,7 +113,7 @@ def _follow(document: Document, path: tuple) -> Block:
 
 
 def _mappings(document: Document) -> list:
-    """All blocks that stand in blocks; a null counts, since a service may name a block and leave it empty."""
+    """All nested blocks. A null counts, since a service may name a block and leave it empty."""
     found = []
 
     def visit(node: Node, path: tuple, above: list) -> None:

@@ -43,7 +43,7 @@ OPTIONS = Options(
 TWO_LISTS = (0, 159, 1)
 """From here on ``cqlCapable`` servers are two lists. Before, they were one, with a port for each protocol."""
 EMPTY_LIST_COUNTS = (0, 616, 0)
-"""From here on the servers of the install configuration count even where they are none."""
+"""From here on the install configuration's server list wins even if it is empty."""
 NO_TRANSLATION = (0, 582, 0)
 """From here on ``addressTranslation`` has no effect."""
 
@@ -54,7 +54,7 @@ _SERVER = re.compile(r"(\[[^\]]+\]|[^:]+):\+?([0-9]{1,9})\Z", re.ASCII)
 
 @dataclass(frozen=True)
 class _Servers:
-    """``hosts`` are those that AtlasDB reads timestamps from, by Thrift; ``cql_hosts`` what it has beside them."""
+    """``hosts`` are the Thrift hosts from which AtlasDB reads timestamps; ``cql_hosts`` is its separate CQL list."""
 
     hosts: list | Problem | None = None
     port: str | Problem = CQL_PORT
@@ -65,8 +65,10 @@ class _Servers:
 def cassandra_address(
     block: Mapping, runtime: Mapping | None, namespace: str | Problem, overrides: dict, version: str | None
 ) -> StoreAddress:
-    """``runtime`` is the runtime configuration's ``keyValueService``; without a keyspace of its own the store's is the
-    client's ``namespace`` (since 0.55.0), which may be a Problem. ``version`` is the client's, None for the newest.
+    """The address of the store. ``runtime`` is the runtime configuration's ``keyValueService``.
+
+    The keyspace defaults to the client's ``namespace`` (since 0.55.0), which may be a Problem. ``version`` is the
+    client's, None for the newest.
     """
     with_port = next((host for host in given_of(overrides).get("hosts", ()) if _SERVER.match(host)), None)
     if with_port:
@@ -95,7 +97,7 @@ def cassandra_address(
 
 
 def _servers(block: Mapping, runtime: Mapping | None, version: str | None) -> _Servers:
-    """Those of the install configuration win (CassandraReloadableKeyValueServiceRuntimeConfig.java)."""
+    """The effective servers. The install configuration wins (CassandraReloadableKeyValueServiceRuntimeConfig.java)."""
     own = _listed(block, version)
     if own and (own.hosts or not version or parse_version(version) >= EMPTY_LIST_COUNTS):
         return own
@@ -131,9 +133,7 @@ def _listed(block: Mapping, version: str | None) -> _Servers | None:
 
 
 def _split(block: Mapping, key: str, usual: str) -> tuple:
-    """The hosts in a list of ``host:port``, and the port that they share, which is the ``usual`` one where there are
-    none.
-    """
+    """The hosts in a list of ``host:port``, and their common port, which is ``usual`` for an empty list."""
     found = block.get(key)
     if whole := _untold(block, key, "hosts"):
         return whole, usual
@@ -177,7 +177,7 @@ def _judged(block: Mapping, servers: _Servers, version: str | None) -> Iterator[
 
 
 def _flag(block: Mapping, key: str, option: str) -> bool | Problem | None:
-    """The truth value under ``key``; ``option`` of ``kvs`` settles one that only the service itself can resolve."""
+    """The boolean under ``key``. ``option`` is the ``kvs`` option that overrides a placeholder there."""
     return _untold(block, key, option) or flag_of(block, key, "keyValueService")
 
 
@@ -191,6 +191,6 @@ def _untold(block: Mapping, key: str, option: str) -> Problem | None:
 
 
 def _in_the_open(user: str | Problem | None, password: str | Problem | None) -> dict | None:
-    """The service's own login, whichever the collection uses. One that is encrypted is known to the service alone."""
+    """The service's own login, even if the collection uses another; None if only the service can resolve it."""
     is_told = all(isinstance(value, str) and value and not is_unresolved(value) for value in (user, password))
     return {"username": user, "password": password} if is_told else None

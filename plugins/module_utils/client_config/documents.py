@@ -2,11 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A YAML file as a tree whose every node knows where it stands in the text, so that a file can change only where
-it must.
+"""A YAML file as a tree of nodes with their text positions, so that edits change only what they must.
 
-Events are read with PyYAML, on libyaml where that is there: the grammar that AtlasDB's own reader (SnakeYAML) has
-too, and 20 times faster than parsing in Python.
+Events are read with PyYAML, on libyaml if available. It has the same grammar as AtlasDB's reader (SnakeYAML), and is 20
+times faster than parsing in Python.
 """
 
 from __future__ import annotations
@@ -27,11 +26,11 @@ LINE_BREAK = re.compile("\r\n|[\n\r\x85\u2028\u2029]")
 """What ends a line in YAML 1.1."""
 
 _QUOTED_TAG = re.compile(r" '[^'<][^']+'\Z")
-"""The end of what PyYAML says of a tag that it does not know. That may be a password which nobody quoted."""
+"""The tag at the end of PyYAML's error about an unknown tag. It may be an unquoted password."""
 
 _PLACEHOLDER = re.compile(r"\$\{[^}\n]*\}")
 _HIDDEN = {ord(sign): 0xE000 + ord(sign) for sign in " !\"#$%&'()*+,-./:;<=>?@[\\]^`{|}~"}
-"""Characters without a meaning in YAML, for those that a placeholder may have."""
+"""Maps the punctuation in a placeholder to characters that have no meaning in YAML."""
 _SHOWN = {hidden: sign for sign, hidden in _HIDDEN.items()}
 
 _NULLS = ("", "~", "null", "Null", "NULL")
@@ -48,7 +47,7 @@ class Node:
     tag: str | None
 
     place = ""
-    """Its line and file, for messages; empty for what stands in no file."""
+    """The node's line and file, for messages; empty if it comes from no file."""
 
 
 @dataclass(eq=False)
@@ -93,7 +92,7 @@ class Mapping(Node):
         return None
 
     def names(self) -> list:
-        """The keys that are single values, which is all that AtlasDB's options have."""
+        """The scalar keys. AtlasDB's options have no other kind."""
         return [entry.key.value for entry in self.entries if isinstance(entry.key, Scalar)]
 
     def get(self, name: str) -> Node | None:
@@ -168,10 +167,10 @@ def resolved(node: Node) -> Node:
 def parse(text: str, name: str = "The file") -> Document:
     """The tree of ``text``; ``name`` is what messages call it.
 
-    A service may replace placeholders before it reads the text as YAML, so that ``[${HOST}:9160]`` need not be any.
+    A service may replace placeholders before it reads the text as YAML, so ``[${HOST}:9160]`` need not be valid YAML.
 
-    Raises Refusal ``config-invalid`` for what is not YAML, for several documents, and for keys that stand twice
-    in one mapping. Messages name lines and keys, never values.
+    Raises Refusal ``config-invalid`` for invalid YAML, for several documents, and for duplicate keys in one mapping.
+    Messages name lines and keys, never values.
     """
     if yaml is None:
         raise Refusal("controller-requirements", "The Python library PyYAML is missing.", "pip install PyYAML")

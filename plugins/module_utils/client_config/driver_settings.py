@@ -2,8 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What AtlasDB tells PostgreSQL's driver: a URL, and properties, over which the URL wins. The URL is read as driver
-42.7 reads it (Driver.parseURL)."""
+"""The URL and properties that AtlasDB passes to PostgreSQL's driver.
+
+The URL overrides the properties. It is parsed as in driver 42.7 (Driver.parseURL).
+"""
 
 from __future__ import annotations
 
@@ -26,8 +28,10 @@ _NO_ESCAPE = re.compile(r"%(?![0-9a-fA-F]{2})")
 
 @dataclass(frozen=True)
 class JdbcUrl:
-    """``hosts`` are pairs of host and port, none where the URL names no server; ``database`` is None where it names
-    none, and a port too. ``parameters`` are those after the question mark.
+    """A parsed JDBC URL.
+
+    ``hosts`` are pairs of host and port, empty if the URL names no server. A missing port or ``database`` is None.
+    ``parameters`` come from the query string.
     """
 
     hosts: list[tuple[str, str | None]]
@@ -46,7 +50,7 @@ def parse_jdbc_url(url: str) -> JdbcUrl | None:
         place = ""
     elif place.startswith("//"):
         servers, slash, place = place[2:].partition("/")
-        # A login does not belong there: it would be taken for a host and its port, and be shown as such.
+        # A login before the host is rejected: it would be parsed, and shown, as a host and port.
         if not slash or "/" in place or "@" in servers:
             return None
         hosts = [_host_and_port(server) for server in servers.rstrip(",").split(",")]
@@ -128,13 +132,13 @@ def driver_settings(connection: Mapping, runtime: Mapping | None, version: str |
 
 
 def _server(host: str | Problem, port: str | Problem | None) -> tuple[str | Problem, str | Problem]:
-    """Host and port. What stands for a host without a port may have one in it."""
+    """Host and port. Without a port, a placeholder for the host may contain one."""
     return host, port or (unresolved("port", "port") if is_unresolved(host) else DEFAULT_PORT)
 
 
 def _url(connection: Mapping, hidden: _Hidden) -> JdbcUrl:
-    """The URL, by default the one that AtlasDB makes of host, port and dbName. What is ``hidden`` is still to be put
-    back into its parts.
+    """The URL, by default the one that AtlasDB makes of host, port and dbName. Its parts still contain the marks of
+    ``hidden``.
     """
     given = told(connection, "url", "connection")
     if given is None:
@@ -155,7 +159,7 @@ def _url(connection: Mapping, hidden: _Hidden) -> JdbcUrl:
 
 
 def _properties(connection: Mapping, url: JdbcUrl, version: str | None) -> tuple[list[Objection], dict[str, Setting]]:
-    """What speaks against the names of the properties, and those that the collection follows."""
+    """The objections to the property names, and the properties that the collection follows."""
     replacing = mapping_of(connection, "hikariProperties", "connection.hikariProperties")
     name = "connectionParameters" if replacing is None else "hikariProperties"
     block = mapping_of(connection, name, f"connection.{name}")
@@ -176,17 +180,17 @@ def _ssl_is_require(version: str | None) -> bool:
 
 
 def _value(block: Mapping, key: str, name: str) -> str | Problem | None:
-    """As ``told``. Of ``ssl`` the driver gets true or false, whichever way that is written."""
+    """Like ``told``, but the driver gets ``ssl`` as true or false, however it is spelt."""
     entry = block.entry(key)
     value = entry.value if entry and key == "ssl" else None
     return (text_read(value) if isinstance(value, Scalar) and not is_null(value) else None) or told(block, key, name)
 
 
 def _login(connection: Mapping, runtime: Mapping | None, properties: dict[str, Setting]) -> dict[str, Setting]:
-    """User and password, where they are not those of ``properties``.
+    """The user and password that override those in ``properties``.
 
-    AtlasDB's own replace what is among the connectionParameters. hikariProperties have their own, until the runtime
-    configuration has another password than the install configuration.
+    dbLogin and dbPassword override connectionParameters. They override hikariProperties only if the runtime
+    configuration's password differs from the install configuration's.
     """
     password = _password(connection, "connection")
     newer = _password(runtime, "the runtime keyValueService") if runtime else None
@@ -215,9 +219,7 @@ def _password(block: Mapping, name: str) -> str | Problem | None:
 
 
 class _Hidden:
-    """Texts of which nobody but the service knows all, made so that they can be taken apart: each placeholder, and each
-    value that the file does not tell, becomes a mark without any meaning.
-    """
+    """Makes partly unknown text parseable, by replacing each placeholder or unknown value with a neutral mark."""
 
     _MARK = re.compile("\ue000([0-9]+)\ue001")
 
@@ -225,7 +227,7 @@ class _Hidden:
         self._values: list[str | Problem] = []
 
     def take(self, text: str | Problem | None) -> str:
-        """``text`` with marks in it. Nothing at all is one too, since the driver would put a default there."""
+        """``text`` with marks in it. An empty value becomes a mark too, since the driver would use a default for it."""
         if not text or isinstance(text, Problem):
             return self._mark(text or "")
         return PLACEHOLDER.sub(lambda found: self._mark(found.group()), text)

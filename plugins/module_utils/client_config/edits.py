@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A plan carried out on the text, by positions: what no change names keeps its every byte."""
+"""Applies a plan to the text by position, leaving all other bytes unchanged."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ STEP = "  "
 
 @dataclass(frozen=True)
 class Unquoted:
-    """A number or a truth value as a file has it. In quotes AtlasDB would not take it for one."""
+    """A number or boolean as written in a file. AtlasDB would read it as a string if it were quoted."""
 
     text: str
 
@@ -52,9 +52,8 @@ _BLANKS_AND_COMMENTS = re.compile(r"(?:\s|(?<=\s)#[^\r\n]*)*")
 def edited(plan: Plan) -> str:
     """The document's text with ``plan`` carried out.
 
-    New keys stand at the beginning of their block, above the comments of what was first there; the comments
-    inside of a removed key go with it, those above and below stay. Raises Refusal ``config-invalid`` for text
-    that cannot be changed safely.
+    New keys go at the top of their block, above the comments of its first key. Comments inside a removed key are
+    removed; those above and below it stay. Raises Refusal ``config-invalid`` for text that cannot be changed safely.
     """
     document = plan.document
     edits = []
@@ -200,8 +199,9 @@ def _appendix(document: Document, new: dict) -> tuple:
 
 
 def _whole_lines(document: Document, at: int, lines: list) -> tuple:
-    """Lines put in at the start of a line, or after a last line that has no ending, which the new last line then
-    has not either.
+    """The edit that inserts ``lines`` at the start of a line or at the end of the text.
+
+    A text without a final line ending stays without one.
     """
     line_break = document.line_break
     unended = at == len(document.text) and at > 0 and document.line_start(document.line(at)) != at

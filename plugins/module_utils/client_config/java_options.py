@@ -30,11 +30,11 @@ _INDEX = re.compile(r"\[[0-9]+\]\Z")
 _READ = ("keyValueService", "namespace")
 """The keys whose values are read."""
 _DECIDING = ("leader", "lock", "timelock", "timelockRuntime", "timestamp", OVERRIDE, *INSTALL.refused)
-"""The blocks that matter by being there, and those that a migration removes or writes."""
+"""The blocks whose mere presence matters, and those that a migration removes or writes."""
 
 
 def as_run(block: Mapping, pointer: str, names: Iterable[str]) -> Mapping:
-    """``block``, which stands at ``pointer`` in its file, as a service with the options ``names`` has it."""
+    """``block`` with the Java options ``names`` applied. ``pointer`` is its position in its file."""
     for name in names:
         keys = _below(name, pointer)
         if keys and keys[0] in _READ:
@@ -43,7 +43,7 @@ def as_run(block: Mapping, pointer: str, names: Iterable[str]) -> Mapping:
 
 
 def objections_to_options(names: Iterable[str], pointers: Iterable[str], store: str | None) -> Iterator[Objection]:
-    """What speaks against the options that ``as_run`` leaves out.
+    """Objections to the options that ``as_run`` leaves out.
 
     ``pointers`` are those of AtlasDB's blocks in the same file; ``store`` is the type of the key-value service.
     """
@@ -56,9 +56,9 @@ def objections_to_options(names: Iterable[str], pointers: Iterable[str], store: 
 
 
 def explained(running: ClientConfig, of_files: ClientConfig, names: Collection[str]) -> ClientConfig:
-    """``running``, which was read with the options ``names``, telling which of its problems are theirs.
+    """``running`` with a label on each problem that the Java options ``names`` cause.
 
-    ``of_files`` was read without them.
+    ``running`` was read with the options, and ``of_files`` without them.
     """
     by_options = f"By Java options ({', '.join(names)})"
     problems = [
@@ -78,7 +78,7 @@ def _adds(name: str, pointers: Iterable[str]) -> bool:
     below = next((found for found in (_below(name, pointer) for pointer in pointers) if found), None)
     if below:
         return below[0] in _DECIDING
-    # One of these makes a block of AtlasDB's of whatever it stands in.
+    # Either key turns its parent into an AtlasDB block.
     return bool({"keyValueService", "timelockRuntime"} & set(_keys(name)))
 
 
@@ -95,8 +95,9 @@ def _keys(name: str) -> list[str]:
 
 
 def _below(name: str, pointer: str) -> list[str]:
-    """What an option names in the block at ``pointer``, from the outside in; nothing if that is elsewhere. Another
-    prefix than ``dw`` may have several parts, or none.
+    """The path of keys that an option names inside the block at ``pointer``; empty if it points elsewhere.
+
+    A prefix other than ``dw`` may have several parts, or none.
     """
     keys, path = _keys(name), list(parse_pointer(pointer))
     starts = [1] if keys[0] == "dw" else range(len(keys))

@@ -40,10 +40,10 @@ class Refused:
 class Keys:
     """The keys of one block.
 
-    ``followed`` are read, or judged by their value; ``ignored`` change nothing for who looks for the bound. All others
-    are refused, unless the list is not closed: a service may keep keys of its own in such a block. ``within`` has the
-    keys of the blocks that stand in this one: one list, or one for each ``type`` that such a block can have. A block
-    without a list is not looked into.
+    ``followed`` are read, or judged by their value; ``ignored`` do not affect where the bound is. All others are
+    refused, unless the list is not closed: a service may keep keys of its own in such a block. ``within`` has the keys
+    of nested blocks: one list, or one for each ``type`` that such a block can have. A block without a list is not
+    looked into.
     """
 
     followed: tuple[str, ...] = ()
@@ -63,8 +63,9 @@ class Keys:
 
 @dataclass(frozen=True)
 class Objection:
-    """A ``problem`` with one ``key`` (its name with those of the blocks that it stands in), until the operator declares
-    the key harmless or gives all that it ``decides``.
+    """A ``problem`` with one ``key``, which is a full dotted path.
+
+    It holds until the operator declares the key harmless or gives all options that the key ``decides``.
     """
 
     key: str
@@ -77,8 +78,9 @@ class Objection:
 
 
 def objections(block: Mapping, keys: Keys, version: str | None, path: str = "") -> Iterator[Objection]:
-    """What speaks against the keys of ``block`` and of the blocks in it. ``path`` is where it stands, with a dot;
-    ``version`` is the client's, None for the newest.
+    """Objections to the keys of ``block`` and its nested blocks.
+
+    ``path`` is the block's path with a trailing dot. ``version`` is the client's, None for the newest.
     """
     yield from objections_to(block.names(), keys, path, block)
     for name in block.names():
@@ -93,14 +95,14 @@ def objections(block: Mapping, keys: Keys, version: str | None, path: str = "") 
 
 
 def _is_text(null: Scalar, version: str | None) -> bool:
-    """Whether AtlasDB's parser reads a ``null`` as it is written."""
+    """Whether AtlasDB's parser reads this ``null`` as literal text."""
     return bool(null.value and version) and parse_version(version or "") < NULL_IS_NO_TEXT
 
 
 def objections_to(
     names: Iterable[str], keys: Keys, path: str, block: Mapping | None = None
 ) -> Iterator[Objection]:
-    """The same for the ``names`` of keys alone, which stand in ``block`` if in any."""
+    """Objections to the key ``names`` alone. ``block`` is the mapping that holds them, if any."""
     for name in names:
         key = path + name
         if name == "<<":
@@ -117,7 +119,7 @@ def objections_to(
 
 
 def objection(key: str, refused: Refused) -> Objection:
-    """What is said of a ``key`` that cannot be followed."""
+    """The objection to a ``key`` that the collection cannot follow."""
     do = f"If that changes neither store nor namespace, put {key} into {VARIABLE}."
     if refused.decides:
         do = f"Give {' and '.join(refused.decides)} with atlasdb_kvs_overrides, as it is for the service."
@@ -165,7 +167,7 @@ PARAMETERS = Keys(
 """What PostgreSQL's driver takes: in ``connectionParameters``, in ``hikariProperties``, and after the ? of ``url``."""
 
 IN_URL_ALONE = ("PGDBNAME", "PGHOST", "PGPORT", "dbname", "host", "port", "service")
-"""Those that have an effect in ``url`` alone, as long as the URL names a server and a database."""
+"""The parameters that have an effect only in ``url``, as long as the URL names a server and a database."""
 
 CONNECTION = Keys(
     followed=(
@@ -244,9 +246,9 @@ STORES = {"cassandra": CASSANDRA, "relational": RELATIONAL}
 """The keys of ``keyValueService`` in the install configuration, by its ``type``."""
 
 RUNTIME_STORES = {"relational": RELATIONAL_RUNTIME, **dict.fromkeys(CASSANDRA_RUNTIME_TYPES, CASSANDRA_RUNTIME)}
-"""The same in the runtime configuration. A block of any other type is passed over there."""
+"""The keys of ``keyValueService`` in the runtime configuration, where a block of any other type is ignored."""
 
-# The blocks that these stand in
+# The enclosing blocks
 
 _OTHER_DATA = Refused("keeps the service's data in a second store, of which the collection sees nothing")
 

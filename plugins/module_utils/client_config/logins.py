@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The login with which a service's configuration goes to its key-value service, and another one in its place."""
+"""Reads and replaces the key-value service's login in a service's configuration."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from .store_settings import Problem, is_unresolved, told
 from .values import mapping_of, text_of
 
 _PLACES = {"relational": ("connection", "dbLogin", "dbPassword"), "cassandra": ("credentials", "username", "password")}
-"""By the type of the ``keyValueService``: the block in it, and its names for the login and its password."""
+"""For each type of ``keyValueService``: the nested block with the login, and its keys for user and password."""
 
 
 @dataclass(frozen=True)
@@ -29,7 +29,7 @@ class NewLogin:
 
     @classmethod
     def of(cls, option: dict | None) -> NewLogin | None:
-        """From the option of the modules; None where there is none."""
+        """The login from the modules' option; None if the option is unset."""
         return cls(option["username"], option["password"]) if option else None
 
 
@@ -48,11 +48,11 @@ def login_of(key_value_service: Mapping, runtime: Mapping | None = None) -> str 
 
 
 def put_login(install: Plan, block: Block, runtime: Plan | None, runtime_block: Block | None, new: NewLogin) -> list:
-    """Plan ``new`` in place of the login of the install ``block``; a sentence where that is a change.
+    """Plan to replace the login of the install ``block`` with ``new``. Returns a sentence if that is a change.
 
-    The password stands where it stood: in the runtime block, if that has one (it wins since 0.321.3), else beside the
-    login. One that is encrypted, beside the new login, is left: its own service knows what it is. Raises Refusal
-    ``config-secret-encrypted`` rather than write a password in the open where an encrypted one stood.
+    The password keeps its place: in the runtime block if that has one (it wins since 0.321.3), else beside the login.
+    If the new login is already there with an encrypted password, that is kept, since the service can decrypt it. Raises
+    Refusal ``config-secret-encrypted`` rather than replace an encrypted password with plain text.
     """
     if is_unresolved(new.username) or is_unresolved(new.password):
         raise Refusal("fence-login", "The new login has a ${...} in it, which the service would replace.")
@@ -97,6 +97,6 @@ def _require_own_login(connection: Block, settings: DriverSettings) -> None:
 
 
 def _inner(block: Block, key: str) -> Block | None:
-    """The block under ``key``, wherever an alias leads; what is shared with others is refused where it is changed."""
+    """The block under ``key``, following aliases. A shared block is refused later, when it is changed."""
     node = mapping_of(block.node, key, key)
     return node and Block(block.document, (*block.path, key), node, [*block.above, block.node])

@@ -18,8 +18,9 @@ OVERRIDE = "enableNonstandardAndPossiblyErrorProneTopologyAllowDifferentKvsAndTi
 
 @dataclass(frozen=True)
 class Namespace:
-    """``name`` is what the client asks TimeLock for, None where nothing says; ``explicit`` that ``namespace`` is
-    written down, and that anybody can read it.
+    """``name`` is the namespace that the client asks TimeLock for, or None if unknown.
+
+    ``explicit`` means that the file has the key ``namespace`` with a readable value.
     """
 
     name: str | None
@@ -28,7 +29,7 @@ class Namespace:
 
 
 def store_namespace(kvs: Mapping, overrides: dict) -> str | Problem | None:
-    """What the key-value service's own block says: namespace, else keyspace, dbName or sid
+    """The name in the key-value service's own block: namespace, else keyspace, dbName or sid
     (DbKeyValueServiceConfig.java).
     """
     is_key = text_of(kvs, "type", "keyValueService") != "cassandra"

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What is to change in a document, said by its nodes; refused where a change would reach something else as well."""
+"""The planned changes to a document's nodes. A change that would affect anything else is refused."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ class Plan:
     added: list = field(default_factory=list)
     """Triples of a mapping, a new key and its value."""
     filled: list = field(default_factory=list)
-    """Triples of a mapping, one of its entries, and its new value. An entry that is not null has a single value."""
+    """Triples of a mapping, one of its entries, and its new value. The entry's old value is null or a scalar."""
     appended: dict = field(default_factory=dict)
     """New keys at the end of the whole document."""
 
@@ -47,11 +47,11 @@ class Plan:
             self.removed.append((block.node, entry))
 
     def put(self, block: Block, key: str, value) -> None:
-        """Give ``block`` a ``key`` that it lacks, or has with null, or with a single value that goes."""
+        """Set ``key`` in ``block``. An existing value must be null or a scalar, and is replaced."""
         self._put(block, block.node, key, value)
 
     def put_within(self, block: Block, name: str, key: str, value) -> None:
-        """The same for the mapping under ``name`` in ``block``."""
+        """Like ``put``, for the mapping under ``name`` in ``block``."""
         inner = block.node.entry(name).value
         if isinstance(inner, Alias):
             raise unsafe(f"{name} in {block.pointer} is an alias of something else{at(inner)}.")
@@ -59,7 +59,7 @@ class Plan:
         self._put(block, inner, key, value)
 
     def replace(self, block: Block, mapping: Mapping, key: str, value) -> None:
-        """Give ``mapping``, which stands in ``block``, another value under a ``key`` that it has."""
+        """Replace the value of the existing ``key`` in ``mapping``, which is inside ``block``."""
         entry = mapping.entry(key)
         if entry is None:
             raise KeyError(key)

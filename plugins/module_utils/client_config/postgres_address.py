@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Where a DbKVS on PostgreSQL is, and how strict its service is about that, by its ``connection`` block."""
+"""Reads the address and TLS strictness of a DbKVS on PostgreSQL from its ``connection`` block."""
 
 from __future__ import annotations
 
@@ -71,7 +71,7 @@ def postgres_address(
         "table_prefix": (told(ddl, "tablePrefix", "ddl") if ddl else None) or "",
     }
     path = settings.get("currentSchema")
-    # Where only the service can resolve its login, it may be the one that the operator gives.
+    # A login that only the service can resolve may be the same as the operator's override.
     service_user = overrides.get("user") if isinstance(user, Problem) or is_unresolved(user) else user
     if service_user is not user and path is None and not overrides.get("service_user"):
         path = UNKNOWN_PATH
@@ -108,7 +108,7 @@ def _with_port(host: str, port: str) -> str:
 
 
 def _tls(settings: DriverSettings, overrides: dict) -> dict:
-    """As strict as the service is, and stricter where the operator asks for it. Files are those of the node."""
+    """The TLS options: as strict as the service's, or stricter if the operator asks. File paths are the node's."""
     mode, ssl = settings.get("sslmode"), settings.get("ssl")
     if mode is None and ssl is not None:
         mode = ssl if isinstance(ssl, Problem) or is_unresolved(ssl) else ("verify-full" if _is_on(ssl) else None)
@@ -124,7 +124,7 @@ def _tls(settings: DriverSettings, overrides: dict) -> dict:
         mode = "verify-ca"
     files = {"client_cert": settings.get("sslcert"), "client_key": settings.get("sslkey")}
     if overrides.get("client_cert"):
-        files = {}  # The service's own key does not belong to that one.
+        files = {}  # The service's key does not match the operator's certificate.
     return {
         "sslmode": mode,
         "ca_path": settings.get("sslrootcert") if (overrides.get("sslmode") or mode) in _VERIFYING else None,
@@ -133,7 +133,7 @@ def _tls(settings: DriverSettings, overrides: dict) -> dict:
 
 
 def _is_on(ssl: str) -> bool:
-    """Whether the driver takes its own ``ssl`` as set: with no value it is too, as in ``?ssl``."""
+    """Whether the driver treats its ``ssl`` parameter as on. An empty value, as in ``?ssl``, is on."""
     return ssl.lower() in ("", "true")
 
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The proof that an edited text means what its plan says, and is otherwise the text that it was."""
+"""Proves that an edited text has the planned changes and no others."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def proved(plan: Plan, text: str) -> Document:
 
 
 def _meaning(node: Node | None, plan: Plan) -> tuple:
-    """A value to compare: what ``node`` is once ``plan`` is carried out."""
+    """A comparable form of ``node`` after ``plan`` is applied."""
     root = node is plan.document.root
     if root and plan.appended and not isinstance(node, Mapping):
         return "mapping", None, None, _pairs(plan.appended)

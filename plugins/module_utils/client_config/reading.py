@@ -48,14 +48,13 @@ class ClientConfig:
     """One node's configuration.
 
     ``mode`` is EMBEDDED (no block at all), LEADER (embedded, with a leader block), REMOTE (another service's
-    timestamps), TIMELOCK, HELD (the file is this collection's hold) or None where the file does not say. ``root``
-    and ``runtime_root`` are JSON pointers, ``runtime_in`` is ``install`` or ``runtime``: the file that the
-    runtime block stands in. ``namespace`` is the effective one. ``login`` is what the file itself names, where
-    ``kvs``, which is what the modules take, may have another in its place. That has the password, and is None with a
-    problem that says why. ``harmless_keys`` would be problems, were it not for the operator's word. ``quorum``: so many
-    nodes must be up before one of them gives out timestamps. ``punch_interval``: ``punchIntervalMillis`` as it is
-    written there, or None. ``problems`` hold no secret.
-    ``leader_count`` and ``quorum`` are 0 if placeholders hide them.
+    timestamps), TIMELOCK, HELD (the file is this collection's hold) or None where the file does not say. ``root`` and
+    ``runtime_root`` are JSON pointers, ``runtime_in`` is ``install`` or ``runtime``: the file that the runtime block
+    stands in. ``namespace`` is the effective one. ``login`` is the one in the file. ``kvs`` is the modules' option: it
+    may have another login, and it holds the password. If it is None, a problem says why. ``harmless_keys`` would be
+    problems if the operator had not declared them harmless. ``quorum``: so many nodes must be up before one of them
+    gives out timestamps. ``punch_interval``: ``punchIntervalMillis`` as it is written there, or None. ``problems`` hold
+    no secret. ``leader_count`` and ``quorum`` are 0 if placeholders hide them.
     """
 
     mode: str | None = None
@@ -79,13 +78,13 @@ class ClientConfig:
         """What the nodes of one service must agree on, without secrets and without what belongs to a single node."""
         other = ("password", "service_login", "service_user", "ca_path", "client_cert", "client_key")
         kvs = {key: value for key, value in self.kvs.items() if key not in other} if self.kvs else None
-        if kvs:  # Each node may name the nearest one first.
+        if kvs:  # Each node may list its nearest host first.
             kvs["hosts"] = sorted({host.lower() for host in kvs["hosts"]})
         return {
             "namespace": self.namespace,
             "store": self.store,
             "kvs": kvs,
-            # Apart from kvs: with a fence it is another one on TimeLock.
+            # This is kept outside kvs, because a fence changes the user on the move to TimeLock.
             "service_user": (self.kvs or {}).get("service_user"),
             "mode": self.mode,
             "leader_count": self.leader_count,
@@ -109,11 +108,11 @@ def read_config(
 ) -> ClientConfig:
     """What the files of one node say. Never raises for what a file holds: see ``problems``.
 
-    ``runtime_text`` is None where the service has one file. Without ``root`` and ``runtime_root`` the blocks are
-    looked for. ``overrides`` replaces single keys of ``kvs``. ``version`` is the AtlasDB client's, where known:
-    before 0.75.0 a runtime block alone leaves a service embedded. ``harmless_keys``: what the operator says of keys
-    that would be refused. ``java_options`` are the names of those that the running service has. ``names`` is what
-    problems call the two files.
+    ``runtime_text`` is None where the service has one file. Without ``root`` and ``runtime_root`` the blocks are looked
+    for. ``overrides`` replaces single keys of ``kvs``. ``version`` is the AtlasDB client's, where known: before 0.75.0
+    a runtime block alone leaves a service embedded. ``harmless_keys`` are otherwise refused keys that the operator
+    allows. ``java_options`` are the names of the running service's Java options. ``names`` is what problems call the
+    two files.
     """
     if is_hold(install_text.encode(errors="replace")):
         return ClientConfig(mode=HELD)
@@ -197,8 +196,9 @@ def _quorum(leader: Mapping, leader_count: int) -> int:
 
 
 def _mode(found: dict, install: Mapping, runtime: Mapping | None, version: str | None) -> str:
-    """The client's own order of choice (DefaultLockAndTimestampServiceFactory, 0.1175.0), and what it would
-    refuse to start with.
+    """The timestamp source, chosen in the client's own order (DefaultLockAndTimestampServiceFactory, 0.1175.0).
+
+    Settings with which the client would not start are added to the problems.
     """
     leader = mapping_of(install, "leader", "leader")
     timestamp = mapping_of(install, "timestamp", "timestamp")

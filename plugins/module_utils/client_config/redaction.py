@@ -2,9 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Hiding what must not be shown: passwords, secrets, tokens, keys, and what is encrypted, in configuration and in
-diffs of it.
-"""
+"""Hides passwords, secrets, tokens, keys and encrypted values in configuration and its diffs."""
 
 from __future__ import annotations
 
@@ -28,8 +26,9 @@ _KEY = re.compile(
     r"""[ \t]*(?::(?=\s|["']|$)|(?<=["']):|=)[ \t]*"""
     r"""|(?<![\w.$-])(?P<option>--?[A-Za-z][\w.-]*)["']?(?:[ \t]*,[ \t]*|[ \t]+|$)"""
 )
-"""Up to where the value begins: of a key, or of an option whose value is the next word. A word is tried from its
-beginning alone: a line may be one of a megabyte.
+"""Matches a key, or an option whose value is the next word, up to the start of the value.
+
+Matching starts only at the beginning of a word, because a line may be a megabyte long.
 """
 _QUOTED = re.compile(r""""(?:[^"\\]|\\.)*"|'(?:[^']|'')*'""")
 _INDENT = re.compile(r"([ +\-\t]*)(#[# +\-\t]*)?")
@@ -38,7 +37,7 @@ _MARGIN = re.compile(r"[ \t#]*")
 
 @functools.lru_cache(maxsize=1000)
 def is_secret(key: str) -> bool:
-    """Whether what stands under ``key`` is nobody's business."""
+    """Whether the value of ``key`` is a secret."""
     name = re.sub("[^a-z0-9]", "", key.lower())
     return name.endswith(_SECRET_ENDS) or any(word in name for word in _SECRET_WORDS)
 
@@ -68,13 +67,14 @@ def redact(text: str) -> str:
 
 
 def _is_deeper(indent: re.Match, other: re.Match) -> bool:
-    """Whether a line stands below another; of two that are commented out, also within their comment."""
+    """Whether a line is indented deeper than another. If both are comments, indentation after the # counts too."""
     return indent.end(1) > other.end(1) or bool(indent[2] and other[2] and indent.end() > other.end())
 
 
 def _redact_line(body: str) -> tuple:
-    """The line without its secrets, whether one of them may go on in deeper lines, and whether it ends in an option
-    whose value is one: that is the next word, such as the next element of a list.
+    """The redacted line, whether a secret may continue in deeper lines, and whether the line ends in a secret option.
+
+    The value of such an option is the next word, for example the next element of a list.
     """
     shown, at, goes_on, ends_in_option = "", 0, False, False
     while True:
@@ -107,9 +107,7 @@ def _without_login(word: re.Match) -> str:
 
 
 def mask(text: str) -> str:
-    """A whole configuration file without its secrets, by what its keys and values are. What is not YAML goes
-    through redact().
-    """
+    """A whole configuration file without its secrets, found by parsing it. Invalid YAML goes through redact()."""
     try:
         return masked(parse(text))
     except Refusal:
@@ -122,7 +120,7 @@ def masked(document: Document) -> str:
 
     def visit(node: Node, secret: bool) -> None:
         if secret:
-            # What an alias stands for is written where nothing may say that it is a secret.
+            # The target of an alias may be under a key that does not look secret.
             node = resolved(node)
             if node in hidden:
                 return

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""From a service's configuration files to the same files with another namespace of TimeLock."""
+"""Changes the TimeLock namespace in a service's configuration files."""
 
 from __future__ import annotations
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""From a service's configuration files with TimeLock in them back to embedded timestamps."""
+"""Changes a service's configuration files from TimeLock back to embedded timestamps."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from .values import is_typed, mapping_of
 
 @dataclass(frozen=True)
 class Former:
-    """The files of before the migration; ``runtime`` is None where that one did not change then."""
+    """The files from before the migration. ``runtime`` is None if the migration did not change that file."""
 
     install: str = field(repr=False)
     runtime: str | None = field(repr=False, default=None)
@@ -40,12 +40,12 @@ def to_embedded(
     login: NewLogin | None = None,
     overrides: dict | None = None,
 ) -> Transformed:
-    """The files of a node without TimeLock, and with what the ``former`` ones said of embedded timestamps.
+    """The files of a node without TimeLock, and with the embedded timestamp settings of the ``former`` files.
 
-    Where they carry ``login``, the migration has put it there.
+    If the files contain ``login``, the migration put it there.
 
-    Where nothing but the migration has changed them since, they are the former ones, byte for byte. Else what the
-    migration removed is taken from those, what it added goes, and all else stays as it is now. Without ``former`` no
+    If only the migration has changed the files, the result is ``former``, byte for byte. Otherwise the keys that it
+    removed are copied from ``former``, those that it added are removed, and the rest is kept. Without ``former`` no
     leader block comes back. Raises Refusal as ``to_timelock`` does.
     """
     where = {"root": root, "runtime_root": runtime_root}
@@ -73,7 +73,7 @@ def _login(install_text: str, root: str | None) -> str | None:
 
 
 def _former_files(install_text, runtime_text, former, about: dict) -> tuple | None:
-    """The former files, where the migration makes of them what is there now."""
+    """The former files, if migrating them gives exactly the current files."""
     if former is None:
         return None
     runtime = former.runtime if former.runtime is not None else runtime_text
@@ -107,7 +107,7 @@ def _edited_files(install_text, runtime_text, former: Former | None, where: dict
 
 
 def _remove_switch(plan: Plan, block: Block | None) -> None:
-    """A block that holds nothing else goes with it; it was made for it, or is as good as absent."""
+    """Remove timelockRuntime, and its block if left empty: that block was created for it, or is as good as absent."""
     entry = block.node.entry("timelockRuntime") if block and block.node else None
     if entry is None:
         return
@@ -121,7 +121,7 @@ def _remove_switch(plan: Plan, block: Block | None) -> None:
 
 
 def _plain(node: Node):
-    """A value as plans take it: a number, truth value or null that is not quoted stays one."""
+    """``node`` as a value for a Plan. Unquoted numbers, booleans and nulls keep their type."""
     node = resolved(node)
     if isinstance(node, Mapping):
         return {entry.key.value: _plain(entry.value) for entry in node.entries}

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""From the configuration files of a node on TimeLock to the same files with another list of TimeLock's servers."""
+"""Changes the list of TimeLock servers in the configuration files of a node on TimeLock."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def to_servers(
     runtime_root: str | None = None,
     **said: Any,
 ) -> Transformed:
-    """The files with ``servers`` wherever they name TimeLock's, and otherwise as they are.
+    """The files with every list of TimeLock servers replaced by ``servers``, and otherwise unchanged.
 
     Nothing changes for a node that has that list, or is not on TimeLock. ``said`` as for read_config. Raises Refusal
     ``config-invalid`` for files that cannot be edited safely.

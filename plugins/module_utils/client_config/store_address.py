@@ -27,8 +27,9 @@ def store_address(
     """Where the store of a ``keyValueService`` block is (facts: CassandraKeyValueServiceConfig.java,
     DbKeyValueServiceConfig.java).
 
-    ``runtime`` is the runtime configuration's ``keyValueService``, ``namespace`` the client's own, or why nobody knows
-    it, ``version`` the client's, None for the newest. Raises Refusal ``config-invalid`` for values of a wrong kind.
+    ``runtime`` is the runtime configuration's ``keyValueService``, ``namespace`` the client's namespace or the Problem
+    that hides it, ``version`` the client's, None for the newest. Raises Refusal ``config-invalid`` for values of a
+    wrong kind.
     """
     kind = text_of(block, "type", "keyValueService")
     if kind == "cassandra":

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a configuration states of its store, what is given in its place, and what is missing in both."""
+"""Merges a configuration's store settings with the operator's overrides, and reports missing values."""
 
 from __future__ import annotations
 
@@ -28,9 +28,9 @@ NAMESPACE = "namespace"
 
 
 class Problem(tuple):
-    """A code and what was found, as a pair. ``do`` is what to do, None where the code's own words will do.
+    """A pair of code and finding. ``do`` is the advice, or None for the code's default advice.
 
-    It also stands for a value that the file does not tell.
+    A Problem also stands in for a value that cannot be read from the file.
     """
 
     do: str | None
@@ -43,7 +43,7 @@ class Problem(tuple):
 
 @dataclass(eq=False)
 class Replaced(Scalar):
-    """What stands in the tree for a value that the running service has from a Java ``option``."""
+    """A tree node for a value that the running service gets from a Java ``option``."""
 
     option: str
 
@@ -59,7 +59,7 @@ def is_unresolved(value: object) -> bool:
 
 
 def unresolved(name: str, option: str) -> Problem:
-    """What is said of AtlasDB's key ``name`` where the file has a placeholder; ``option`` of ``kvs`` settles it."""
+    """The Problem for a placeholder under AtlasDB's key ``name``. Giving ``option`` of ``kvs`` settles it."""
     return Problem(
         "config-secret-encrypted",
         f"{name} of the key-value service is encrypted or a placeholder.",
@@ -77,13 +77,13 @@ def told(block: Mapping, key: str, name: str) -> str | Problem | None:
 
 
 def told_number(block: Mapping, key: str, name: str) -> str | Problem | None:
-    """The same for a whole number, which AtlasDB reads as decimal where it is quoted."""
+    """Like ``told``, for an integer. AtlasDB reads a quoted one as decimal."""
     value = told(block, key, name)
     return str(int(value)) if isinstance(value, str) and _QUOTED_NUMBER.match(value) else value
 
 
 def told_by(node: Node, key: str, name: str) -> str | Problem:
-    """The same of a value that may stand in a list."""
+    """Like ``told``, for a node, which may be a list item."""
     value = resolved(node)
     if not isinstance(value, Scalar):
         raise Refusal("config-invalid", f"{key} in {name} is not a single value{at(value)}.")
@@ -124,8 +124,8 @@ class StoreAddress:
 class Options:
     """The options of ``kvs`` for one type.
 
-    ``names``: what may be given in place of what the file says; ``needed``: which of them there must be, with the block
-    and the name that AtlasDB's configuration has for it; ``ports``: which are ports.
+    ``names`` may be overridden. ``needed`` maps each required option to its block and key in AtlasDB's configuration.
+    ``ports`` are the options that hold ports.
     """
 
     kind: str
@@ -136,7 +136,7 @@ class Options:
     def address(
         self, said: dict, overrides: dict, objections: tuple = (), called: dict[str, str] | None = None
     ) -> StoreAddress:
-        """``said`` with ``overrides`` in its place, where ``host`` may stand for ``hosts``.
+        """The address from ``said`` with ``overrides`` applied, in which ``host`` may stand for ``hosts``.
 
         ``called`` has AtlasDB's own names for options that are named otherwise.
         """
@@ -184,15 +184,13 @@ class Options:
 
 
 def _encrypted(said: dict, names: dict[str, str]) -> list:
-    """What the file says by placeholders, which only the service itself can resolve."""
+    """A Problem for each value with a placeholder, which only the service itself can resolve."""
     texts = {key: " ".join(value) if isinstance(value, list) else value for key, value in said.items()}
     return [unresolved(names.get(key, key), key) for key, text in texts.items() if is_unresolved(text)]
 
 
 def given_of(overrides: dict) -> dict:
-    """What the operator gives by options of ``kvs``. One that is null is not given. ``hosts`` may be a text, as in a
-    URL.
-    """
+    """The operator's overrides of ``kvs``, without nulls. ``hosts`` may be a comma-separated string, as in a URL."""
     given = {"hosts" if key == "host" else key: value for key, value in overrides.items() if value is not None}
     if "hosts" in given:
         hosts = given["hosts"]
@@ -201,7 +199,7 @@ def given_of(overrides: dict) -> dict:
 
 
 def wants_all_verified(overrides: dict) -> bool:
-    """Whether the operator asks for more than the service does: that a certificate be verified in all."""
+    """Whether the operator asks for full certificate verification, even if the service verifies less."""
     return str(overrides.get("validate_certs")).lower() in _TRUE
 
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A configuration for TimeLock that a fleet's own template renders, held to the rules of one that is edited."""
+"""Checks a TimeLock configuration from a fleet's own template by the same rules as an edited one."""
 
 from __future__ import annotations
 

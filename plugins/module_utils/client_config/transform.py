@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""From a service's configuration files to the same files with TimeLock in them."""
+"""Adds TimeLock to a service's configuration files."""
 
 from __future__ import annotations
 
@@ -45,8 +45,7 @@ class TimelockBlock:
     """The TimeLock to write down: base URLs with scheme, port and context path, and its ``ssl`` (keys of
     SSL_OPTIONS, paths on the node).
 
-    A trust store belongs to it for ``http`` URLs as well: since 0.230.0 a client does not start without
-    sslConfiguration.
+    A trust store is required for ``http`` URLs as well: since 0.230.0 a client does not start without sslConfiguration.
     """
 
     servers: list
@@ -78,19 +77,17 @@ def to_timelock(
     overrides: dict | None = None,
     names: tuple[str, str] = ("The file", RUNTIME_FILE),
 ) -> Transformed:
-    """The files of a node with ``timelock`` in them, and ``login`` where there is one, and without what keeps a service
-    embedded.
+    """The files of a node with ``timelock`` and any ``login`` added, and the blocks for embedded timestamps removed.
 
-    What is written follows the client's ``version`` (AtlasDB's release notes 0.55.0, 0.67.0, 0.75.0). From 0.67.0
-    on the servers go into the runtime block, created where ``runtime_root`` names one that is not there; where no
-    runtime block is known at all, they go into the install configuration, which every version reads.
-    ``runtime_text`` is None for a service with one file. ``overrides`` of kvs say the namespace where only the service
-    itself could resolve it; then it is written down. ``names`` are what refusals call the two files.
+    The format depends on the client's ``version`` (AtlasDB's release notes 0.55.0, 0.67.0, 0.75.0). From 0.67.0 on the
+    servers go into the runtime block, created where ``runtime_root`` names one that is not there; where no runtime
+    block is known at all, they go into the install configuration, which every version reads. ``runtime_text`` is None
+    for a service with one file. ``overrides`` of kvs say the namespace where only the service itself could resolve it;
+    then it is written down. ``names`` are what refusals call the two files.
 
-    Lines that are not of the migration stay byte for byte. A second time changes nothing. Raises Refusal:
-    ``config-invalid`` (also for files that cannot be edited safely), ``config-namespace-*``,
-    ``config-version-unknown``, ``config-client-too-old``, ``config-other-timelock``, ``config-tls-missing``,
-    ``inventory-empty``.
+    Unrelated lines stay byte for byte. A second call changes nothing. Raises Refusal: ``config-invalid`` (also for
+    files that cannot be edited safely), ``config-namespace-*``, ``config-version-unknown``, ``config-client-too-old``,
+    ``config-other-timelock``, ``config-tls-missing``, ``inventory-empty``.
     """
     shape = shape_for(version)
     wanted = _servers_list(timelock)
@@ -149,8 +146,9 @@ class _Work:
         self._write_install(settings, wanted)
 
     def _write_install(self, settings: dict, wanted: dict) -> None:
-        """``timelock: {}`` too, beside a runtime block: the choice must not hang on the runtime file alone (5.3
-        of the client's rules).
+        """Write the ``timelock`` block, even as ``timelock: {}`` beside a runtime block.
+
+        The choice of TimeLock must not depend on the runtime file alone (5.3 of the client's rules).
         """
         block = self._block
         existing = mapping_of(block.node, "timelock", "timelock")
@@ -227,8 +225,9 @@ def tls_problems(ssl: dict) -> list[Problem]:
 
 
 def _check_same(existing, wanted: dict, where: str) -> None:
-    """Raise Refusal ``config-other-timelock`` unless a serversList that is there already is the wanted one. Keys,
-    not values, are named.
+    """Raise Refusal ``config-other-timelock`` if an existing serversList differs from ``wanted``.
+
+    The message names the keys of sslConfiguration, not their values.
     """
     if existing is None:
         return

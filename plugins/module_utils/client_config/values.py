@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Reading single options out of a block; what is of another kind than the client expects is refused.
+"""Reads single options from a block, and refuses values of a type that the client does not expect.
 
-AtlasDB's parser (Jackson on SnakeYAML) first gives a value without quotes a type, and then makes text of it again.
+AtlasDB's parser (Jackson on SnakeYAML) first gives an unquoted value a type, and then converts it back to text.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ def text_of(block: Mapping, key: str, name: str) -> str | None:
 
 
 def texts_of(block: Mapping, key: str, name: str) -> list:
-    """The list of single values under ``key``, empty where it is absent. A placeholder for it is its one item."""
+    """The list of scalars under ``key``, empty if absent. A placeholder for the whole list becomes its only item."""
     value = block.get(key)
     if value is None:
         return []
@@ -61,7 +61,7 @@ def is_typed(value: Scalar) -> bool:
 
 
 def text_read(value: Scalar) -> str | None:
-    """The text that AtlasDB gets of ``value``; None where that hangs on its version, as with 007 and 1e3."""
+    """The text that AtlasDB reads from ``value``; None if that depends on its version, as with 007 and 1e3."""
     if not is_typed(value):
         return value.value if value.tag in (None, _TEXT_TAG) else None
     if value.value in _TRUE:

@@ -29,9 +29,9 @@ _VERSION = re.compile(r"v?([0-9]{1,9})\.([0-9]{1,9})(?:\.([0-9]{1,9}))?(?:[-+.][
 
 
 def parse_version(text: str, of: str = "the service's AtlasDB client") -> tuple:
-    """The three numbers of a version such as 0.905.0 or 0.905.0-3-gabc1234, whose tail says commits after it.
+    """The three numbers of a version such as 0.905.0 or 0.905.0-3-gabc1234, whose suffix counts later commits.
 
-    Raises Refusal ``config-version-unknown`` for anything else; ``of`` is what it is the version of.
+    Raises Refusal ``config-version-unknown`` for anything else; ``of`` names the software in the message.
     """
     found = _VERSION.match(text.strip()) if isinstance(text, str) else None
     if not found:

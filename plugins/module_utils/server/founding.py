@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Whether the servers of a cluster may be new: by what lies on each of them, and never by what is missing alone.
+"""Decides whether servers may start as new, from what is on each one's disk and never from missing files alone.
 
-TimeLock itself only asks whether its data directory exists, be it empty. A server that starts new in a cluster that is
-not has forgotten what it promised, and timestamps can be issued twice.
+TimeLock itself only checks that its data directory exists, even if empty. A server that starts as new in an existing
+cluster has forgotten its promises, so timestamps can be issued twice.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ def founding(nodes: list[dict], members: list[str]) -> dict:
     """Which servers start as new: ``cluster`` (its id), ``unfinished`` (not all have started), ``new`` (names).
 
     Each of ``nodes`` has ``name``, ``member`` (HOST:PORT), ``record`` (or None), ``paxos``, ``sqlite`` and
-    ``changed_files``, which without a record are all that a server reads at its start and that is there. Raises Refusal
+    ``changed_files`` (without a record, all of the server's startup files that exist). Raises Refusal
     ``server-data-lost``, ``server-data-unknown``, ``server-data-precreated``, ``server-members-changed`` and
     ``server-clusters-differ``.
     """
@@ -74,7 +74,7 @@ def _require_members(record: dict, members: list[str]) -> None:
 
 
 def _require_untouched(node: dict) -> None:
-    """A server without a record has nothing at all."""
+    """Refuse a server without a record if it has data or an empty data directory."""
     for directory in ("paxos", "sqlite"):
         if node[directory] == PRESENT:
             raise Refusal(
@@ -88,8 +88,11 @@ def _require_untouched(node: dict) -> None:
 
 
 def _require_never_configured(node: dict) -> None:
-    """What a server reads at its start is written after its record. Where it is there alone, as a unit is while the
-    volume with all else is not mounted, the record is lost. Of all servers at once no other one would tell."""
+    """Refuse a server that has startup files but no record.
+
+    These files are written after the record, so the record is lost. For example, the unit remains when the volume with
+    everything else is not mounted. If that happens on all servers at once, no other server would reveal it.
+    """
     if node["changed_files"]:
         found = f"{node['name']} has {', '.join(node['changed_files'])}, and neither data nor a record of its cluster."
         raise Refusal("server-data-lost", found, _MOUNT_IT)
@@ -102,7 +105,7 @@ _MOUNT_IT = (
 
 
 def _require_founding(node: dict) -> None:
-    """A server that is to start as new, or already has."""
+    """Check the directories of a server that is to start as new, or already has."""
     if node["paxos"] == EMPTY:
         raise Refusal(
             "server-data-precreated", f"{node['name']} has the empty directory {node['paxos_directory']} already."

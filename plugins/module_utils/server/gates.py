@@ -12,9 +12,9 @@ from .record import SERVING
 
 
 def may_stop(name: str, url: str, urls: list[str], cluster: dict) -> None:
-    """Whether the cluster goes on without the server ``name`` at ``url``: every other one answers, and they suffice.
+    """Refuse to stop the server ``name`` at ``url`` unless all other servers answer.
 
-    ``cluster`` is a result of timelock_info for ``urls``. A cluster too small to go on without one has no such gate.
+    ``cluster`` is a result of timelock_info for ``urls``. The gate is skipped if the others are too few for a quorum.
     """
     others = [other for other in urls if other != url]
     if len(others) < majority(len(urls)):
@@ -27,7 +27,7 @@ def may_stop(name: str, url: str, urls: list[str], cluster: dict) -> None:
 
 
 def answers(name: str, url: str, cluster: dict) -> None:
-    """Whether the server ``name`` at ``url`` was seen to answer as TimeLock, as a member of this cluster."""
+    """Refuse unless the server ``name`` at ``url`` answered as TimeLock and as a member of this cluster."""
     _require_success(cluster, f"{name} was started")
     node = next(node for node in cluster["nodes"] if node["url"] == url)
     if not node["reachable"]:
@@ -35,7 +35,7 @@ def answers(name: str, url: str, cluster: dict) -> None:
 
 
 def package(found: dict, checksum: str, version: str) -> None:
-    """Whether a package is there, and the one that was named, by what was added up or what it says of itself."""
+    """Refuse unless the package was fetched and matches the given checksum and version."""
     if found.get("error"):
         raise Refusal("server-package", f"The package could not be fetched: {found['error'].rstrip('.')}.")
     if checksum and found["checksum"] != checksum:
@@ -45,7 +45,7 @@ def package(found: dict, checksum: str, version: str) -> None:
 
 
 def outdated(look: dict, version: str, differs: bool) -> list[str]:
-    """Why a server has to be started anew, in words; empty where it runs with all that is to lie there.
+    """The reasons why a server must be restarted; empty if it runs with the wanted version and files.
 
     ``differs``: its configuration, stores or unit are to be written.
     """

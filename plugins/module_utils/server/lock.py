@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Which run works on the servers of a cluster. Runs on the server that keeps the lock: standard library, Python 3.8."""
+"""The lock of a run on a cluster's servers. Runs on the server that keeps it: standard library, Python 3.8."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ from ..stores.lock import describe, must_take, next_epoch
 from .record import write
 
 NAME = "run.json"
-"""In the server's root. It stays there when the lock is free, since the epoch tells whether anybody had it since."""
+"""The lock file in the server's root. It stays after a release, because its epoch shows whether a run came between."""
 WHAT = "The cluster of TimeLock's servers"
 
 
 def read(root: str) -> Record:
-    """Who has the lock; nobody, at epoch 0, where no run ever had. Raises ValueError for what no run wrote."""
+    """The lock's state; free at epoch 0 if it was never taken. Raises ValueError for a file that no run wrote."""
     path = os.path.join(root, NAME)
     try:
         with open(path, encoding="utf-8") as file:
@@ -36,10 +36,10 @@ def read(root: str) -> Record:
 
 
 def take(root: str, holder: dict, take_over: str | None, planned: int | None, check_mode: bool) -> bool:
-    """Give the lock to the run ``holder``; whether it did not have it.
+    """Take the lock for the run ``holder``. Returns False if that run already has it.
 
-    Raises OperatorLocked while another run has it that is not ``take_over``, and Refusal ``plan-stale`` where one has
-    had it since the epoch ``planned``.
+    Raises OperatorLocked if another run than ``take_over`` has it, and Refusal ``plan-stale`` if a run has taken it
+    since the epoch ``planned``.
     """
     if check_mode:
         return must_take(read(root), WHAT, holder["run_id"], take_over, planned)
@@ -60,7 +60,7 @@ def require(root: str, run_id: str) -> None:
 
 
 def release(root: str, run_id: str, check_mode: bool) -> bool:
-    """Give back the lock, if the run has it; whether it had."""
+    """Release the lock if the run has it, and return whether it did."""
     with _alone(root):
         before = read(root)
         held = _has(before.holder, run_id)

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a server's own disk says of it. Runs on the server: standard library, Python 3.8."""
+"""Reads a server's state from its disk. Runs on the server: standard library, Python 3.8."""
 
 from __future__ import annotations
 
@@ -15,10 +15,10 @@ from . import lock
 from . import record as kept
 
 ABSENT, EMPTY, PRESENT = "absent", "empty", "present"
-"""What there is of a directory."""
+"""The states of a directory."""
 
 COMPLETE = ".complete"
-"""In the folder of a version that is unpacked entirely; says from what."""
+"""The marker file in the folder of a fully unpacked version. It holds the package's hash."""
 
 _JAVA_SECONDS = 60.0
 
@@ -65,7 +65,7 @@ def _installed(root: str) -> dict:
 
 
 def _contents(path: str) -> str:
-    """Whether a directory holds any file, however deep: what TimeLock itself does not look at."""
+    """Whether a directory holds any file, at any depth. TimeLock itself does not check this."""
     if not os.path.isdir(path):
         return ABSENT
     return PRESENT if any(files for _folder, _folders, files in os.walk(path)) else EMPTY
@@ -93,8 +93,11 @@ def _usual_homes() -> list[str]:
 
 
 def _lasting(home: str) -> str:
-    """``home`` by the name that it keeps. Red Hat's folder is named after the build, and goes with the next update, as
-    does a link beside it; those that its alternatives lead to stay, and the longest one names the major version."""
+    """A path to ``home`` that survives Java updates.
+
+    Red Hat names the folder after the build, so the next update removes it and any direct link beside it. Links through
+    alternatives stay, and the longest one names the major version.
+    """
     folder = os.path.dirname(home)
     paths = [os.path.join(folder, name) for name in sorted(os.listdir(folder)) if re.search(r"\d", name)]
     links = [path for path in paths if os.path.islink(path) and os.path.realpath(path) == home]
@@ -103,7 +106,7 @@ def _lasting(home: str) -> str:
 
 
 def _java(home: str) -> dict | None:
-    """``home`` and what its Java says of its version; None where none runs there."""
+    """``home`` and the version that its Java reports; None if no Java runs from there."""
     try:
         said = ask([os.path.join(home, "bin", "java"), "-version"], _JAVA_SECONDS)
     except OSError:

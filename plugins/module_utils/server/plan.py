@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What is to be done with the servers of a cluster, weighed for all of them at once."""
+"""Plans the changes for all servers of a cluster together."""
 
 from __future__ import annotations
 
@@ -100,7 +100,7 @@ def plan(
     up = [node["name"] for node in nodes if node["listening"]]
     down = [node["name"] for node in nodes if not node["listening"]]
     quorum = majority(len(nodes))
-    # While two are down, neither would be taken over: that is done only where all others answer.
+    # With two servers down, neither would get its turn, because that requires all others to answer.
     first = down if found["unfinished"] or len(up) < quorum or len(down) > 1 else []
     highest = max((int(node["record"].get("fresh") or 0) for node in nodes if node["record"]), default=0)
     return {
@@ -117,7 +117,7 @@ def plan(
 
 
 def _require_silent(new: list[dict]) -> None:
-    """Where a server is to start as new, nobody answers yet. Whoever does would lose its address to a new counter."""
+    """Refuse if anything listens where a server is to start as new: a new counter would take over its address."""
     for node in new:
         if node["listening"]:
             raise Refusal(
@@ -142,9 +142,9 @@ def _require_package(node: dict, version: str, package: dict) -> None:
 
 
 def _version(node: dict) -> str | None:
-    """The newest that may have written this server's data.
+    """The newest version that may have written this server's data.
 
-    Between the switch of a version and the record of its start, that is the one which the link names.
+    After a switch of version, and until the start is recorded, that is the version that the link names.
     """
     recorded = (node["record"] or {}).get("version")
     linked = node["version"] if node["record"] else None

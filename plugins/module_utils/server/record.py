@@ -11,20 +11,20 @@ import json
 import os
 
 NAME = "cluster.json"
-"""In the server's root: beside its data, and not in it."""
+"""The record's file in the server's root, outside the data directories."""
 
 FOUNDING = "founding"
 """The state of a server that was told to start as new, with all others; not all have started yet."""
 FOUNDED = "founded"
-"""All have started."""
+"""All servers have started."""
 SERVING = "serving"
-"""And this one has been seen to keep its timestamps over a restart."""
+"""All servers have started, and this one was seen to keep its timestamps over a restart."""
 
 _ONE_AT_A_TIME = "This step changed nothing. Let one run of timelock_servers.yml end, then start the other again."
 
 
 def read(root: str) -> dict | None:
-    """What was written last. Raises ValueError where that cannot be read, since nothing may be guessed then."""
+    """The record, or None. Raises ValueError if it is unreadable, since the state must not be guessed."""
     path = os.path.join(root, NAME)
     try:
         with open(path, encoding="utf-8") as file:
@@ -61,7 +61,7 @@ def public(record: dict | None) -> dict | None:
 
 
 def write(root: str, record: dict, name: str = NAME) -> None:
-    """Durably, and whole or not at all."""
+    """Write ``record`` durably and atomically."""
     path = os.path.join(root, name)
     partial = f"{path}.partial"
     descriptor = os.open(partial, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600)
@@ -79,7 +79,7 @@ def write(root: str, record: dict, name: str = NAME) -> None:
 
 
 def changed(record: dict | None, files: list[str]) -> list[str]:
-    """Those of ``files`` that are not as they were at the last start, and those that belonged to it and do no more."""
+    """The ``files`` that have changed since the last start, plus files of that start that are no longer listed."""
     now, before = fingerprints(files), (record or {}).get("files") or {}
     return sorted(path for path in {*now, *before} if now.get(path) != before.get(path))
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Versions of the TimeLock server: what each can be trusted with, and from which to which one may go."""
+"""Versions of the TimeLock server: which are safe, and which upgrades and downgrades are allowed."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from ..client_config.versions import parse_version
 from ..refusal import Refusal
 
 OLDEST = (0, 211, 2)
-"""Before it a server does not list its namespaces, and by that list this collection knows a server."""
+"""Older servers do not list their namespaces, and the collection recognises a server by that list."""
 
 ISSUES_ONCE = (0, 643, 0)
-"""Below it a race can issue a timestamp twice."""
+"""In older versions a race can issue a timestamp twice."""
 
 SQLITE_COUNTS = (0, 224, 2)
-"""From here on what was agreed lies in SQLite; the files in the data directory are a tail that no longer grows."""
+"""From this version on, the Paxos log is in SQLite, and the files in the data directory no longer grow."""
 
 CLUSTER_IN_RUNTIME = (0, 409, 0)
 
@@ -46,7 +46,7 @@ def installable(version: str) -> tuple:
 
 
 def require_trusted(version: str, accept_old: str) -> None:
-    """Refuse, as ``timelock-too-old``, what can issue a timestamp twice unless ``accept_old`` says why it may be."""
+    """Refuse a version that can issue a timestamp twice (``timelock-too-old``), unless ``accept_old`` has a reason."""
     if installable(version) < ISSUES_ONCE and not accept_old:
         raise Refusal("timelock-too-old", f"TimeLock {version} can issue a timestamp twice.")
 
@@ -54,8 +54,8 @@ def require_trusted(version: str, accept_old: str) -> None:
 def change(before: str | None, after: str) -> str:
     """``none``, ``upgrade`` or ``downgrade`` from one version to another.
 
-    Raises Refusal ``server-downgrade`` where an older server cannot go on from what the newer one has written, or
-    lacks a mend without which timestamps or locks are in danger.
+    Raises Refusal ``server-downgrade`` where an older server cannot go on from what the newer one has written, or lacks
+    a fix without which timestamps or locks are in danger.
     """
     to = server_version(after)
     if before is None:

@@ -27,10 +27,10 @@ _KEYSPACE = re.compile(r"^[A-Za-z0-9_]{1,48}\Z")
 
 
 class CassandraStore(Store):
-    """The bound is one partition of one table, and every effect on it one conditional batch.
+    """The bound is one partition of one table, and each effect on it is one conditional batch.
 
-    The record is another partition, which no batch can compare as well. So the lock is read just before the batch, and
-    what comes late all the same finds another value than it was conditioned on.
+    The record is another partition, so the batch cannot check it. The lock is therefore read just before the batch. A
+    batch that still arrives late finds a different value and fails its condition.
     """
 
     def __init__(self, kvs: dict):
@@ -133,9 +133,9 @@ class CassandraStore(Store):
         return self._effect(guard, decide)
 
     def _effect(self, guard: Guard | None, decide) -> Change:
-        """Send what ``decide(state, cells)`` returns until it returns None: what is read says that the change is made.
+        """Send the statement from ``decide(state, cells)`` until that returns None, when a read shows the change.
 
-        A conditional batch may be sent again: where the lost one was made after all, this one finds another value.
+        A conditional batch is safe to resend: if the lost one was applied, the new one fails its condition.
         """
         deadline = time.monotonic() + SETTLE_SECONDS
         before, changed, sent, problem = None, False, None, None
@@ -144,7 +144,7 @@ class CassandraStore(Store):
                 state, cells = self._look()
                 before = before or state
                 if sent and sent != cells:
-                    sent, problem = None, None  # what was sent finds other values now than it is conditioned on
+                    sent, problem = None, None  # the condition of the sent batch no longer holds
                 statement = decide(state, cells)
                 if statement is None:
                     return Change(changed, before, state)
@@ -167,7 +167,7 @@ class CassandraStore(Store):
                 time.sleep(_PAUSE_SECONDS)
 
     def _look(self) -> tuple:
-        """The state of the bound at SERIAL, which brings half-made changes to their end, and the values that say so."""
+        """The state of the bound and its cells, read at SERIAL, which completes any half-finished write."""
         table = f"{self._keyspace}.{TABLE}"
         nothing = Cells(None, None, None)
         if self._table_id() is None:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a Cassandra cluster says of itself: which one it is, what its schema holds, and who has a CQL session."""
+"""Queries about a Cassandra cluster: its identity, its schema and its CQL sessions."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ class Member:
 def members(connection: CassandraConnection) -> list:
     """Every node of the cluster (Member), those that are down included, by address.
 
-    Each node knows itself and the others, so one and the same must be asked for both.
+    A node lists itself and its peers separately, so both queries must go to the same node.
     """
     own, others = connection.look_at_one(
         [f"SELECT host_id, rpc_address FROM system.{table}" for table in ("local", "peers")]
@@ -81,9 +81,7 @@ def tables(connection: CassandraConnection, keyspace: str) -> list:
 
 
 def filled_table(connection: CassandraConnection, keyspace: str) -> str | None:
-    """A table of ``keyspace`` that has rows, or None. One that the login may not read counts as well: what nobody can
-    see is not empty.
-    """
+    """A table of ``keyspace`` that has rows, or None. A table that the login may not read counts as having rows."""
     for name in tables(connection, keyspace):
         if _has_rows(connection, f'"{keyspace}"."{name}"'):
             return f"{keyspace}.{name}"
@@ -124,8 +122,8 @@ def keyspaces(connection: CassandraConnection) -> list:
 def cql_clients(connection: CassandraConnection) -> list:
     """The clients with a CQL connection to any node, ours among them: ``address``, ``port``, ``user``, ``application``.
 
-    Each node knows its own alone, since 4.0, so every one is asked. One that does not answer is left out: this is but a
-    part of the view, which session_view calls incomplete.
+    Every node is asked, because each lists only its own clients (since 4.0). A node that does not answer is skipped:
+    session_view already reports this view as incomplete.
     """
     found = []
     for host in connection.hosts():

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Statements on Cassandra at the consistency that AtlasDB uses, each with a limit, and none repeated by the driver."""
+"""Runs statements on Cassandra at AtlasDB's consistency levels, with timeouts and without driver retries."""
 
 from __future__ import annotations
 
@@ -48,20 +48,20 @@ except DependencyException:
 else:
     # Without a handler of its own the driver's warnings would go to the terminal.
     logging.getLogger("cassandra").addHandler(logging.NullHandler())
-    # A lost connection, and what a server says that the driver has no class for, are no DriverException.
+    # DriverException covers neither lost connections nor server errors for which the driver has no class.
     _ERRORS = (DriverException, NoHostAvailable, ConnectionException, ErrorMessage)
-    # The server has looked at the statement, and not begun.
+    # These errors mean that the server rejected the statement before executing it.
     _REFUSED = (InvalidRequest, Unauthorized, RequestValidationException)
 
     class _SilentLast(DCAwareRoundRobinPolicy):
-        """In turn, but first the nodes that have left the fewest statements without an answer.
+        """Round robin that prefers the nodes with the fewest unanswered statements.
 
-        The driver goes on asking a node that hangs while its connections stand, and by turns alone the same statement
-        of a round may meet it in every round.
+        The driver keeps using a hung node while its connections stay open. Plain round robin could send the same
+        statement of a loop to that node every time.
         """
 
         def __init__(self, every_datacentre: bool):
-            # No name of a datacentre: that of the hosts that are named.
+            # Without a datacentre name, the driver uses the datacentre of the given hosts.
             super().__init__(used_hosts_per_remote_dc=sys.maxsize if every_datacentre else 0)
             self.silences = Counter()
 
@@ -70,20 +70,20 @@ else:
             return iter(sorted(plan, key=lambda host: self.silences[host]))
 
     class _EndPoint(DefaultEndPoint):
-        """A node, by its own address, wherever the way to it begins."""
+        """A node that is identified by its own address, even if the connection is forwarded."""
 
         def resolve(self):
             return taken().end_of(self.address, self.port)
 
     class _EndPoints(DefaultEndPointFactory):
-        """The same of those nodes that the driver hears of from others."""
+        """Creates an _EndPoint for each node that the driver discovers through other nodes."""
 
         def create(self, row):
             node = super().create(row)
             return _EndPoint(node.address, node.port)
 
     class _Named(_EndPoint):
-        """A node whose certificate is to have the name that the node is called by, and not its address."""
+        """A node whose certificate must match its host name instead of its address."""
 
         ssl_options = None
 
@@ -95,11 +95,11 @@ CQL_PORT = 9042
 THRIFT_PORT = 9160
 CONNECT_SECONDS = 5
 ANSWER_SECONDS = 12
-# The nodes of a cluster take about 20 s to notice that one has died, and read from it in vain until then.
+# Nodes take about 20 s to notice a dead peer, and keep sending it reads until then.
 LOOK_SECONDS = 45
 _PAUSE_SECONDS = 0.3
 _OTHER_NAME = "certificate is not valid for"
-"""What Python says of a certificate that is trusted, and is for another host."""
+"""Python's error text for a trusted certificate that belongs to another host."""
 _UNKNOWN_ISSUER = re.compile("issuer certificate|self.signed certificate")
 
 
@@ -108,7 +108,7 @@ class Unsettled(Refusal):
 
 
 class NotUnderstood(Refusal):
-    """The server says that a statement makes no sense on what it has: no such keyspace, table or column."""
+    """The server rejected a statement as invalid: no such keyspace, table or column."""
 
 
 class CassandraConnection:
@@ -127,8 +127,10 @@ class CassandraConnection:
         self._cluster.shutdown()
 
     def _connect(self, every_datacentre: bool) -> None:
-        """A certificate may have the name that a host is called by, or its address: AtlasDB takes either where it looks
-        at names at all (CassandraClientFactory.java)."""
+        """Connect, accepting a certificate for either the host's name or its address.
+
+        AtlasDB accepts both too, if it verifies names at all (CassandraClientFactory.java).
+        """
         tls = _tls(self._kvs)
         hosts = self._kvs["hosts"]
         called = [(address, self.port, host) for host in hosts for address in taken().addresses_of(host)]
@@ -154,7 +156,7 @@ class CassandraConnection:
         kvs = self._kvs
         profile = ExecutionProfile(
             load_balancing_policy=self._policy,
-            # A statement that the driver repeats by itself may have been made twice.
+            # A statement that the driver retries could be applied twice.
             retry_policy=FallthroughRetryPolicy(),
             consistency_level=ConsistencyLevel.QUORUM,
             serial_consistency_level=ConsistencyLevel.SERIAL,
@@ -197,10 +199,10 @@ class CassandraConnection:
         return ends
 
     def tells_own(self) -> Callable[[dict], bool]:
-        """What tells our own clients among those that the cluster lists.
+        """A predicate that recognises our own connections among the clients that the cluster lists.
 
-        By way of another host their ends are there, and nobody says which. Then they are those with our login and this
-        driver, which AtlasDB does not have.
+        Forwarded connections come from unknown ports of another host. They are recognised by our login and this driver,
+        which AtlasDB does not use.
         """
         if taken().is_straight:
             own = self.own_addresses()
@@ -217,11 +219,11 @@ class CassandraConnection:
         everywhere: bool = False,
         host=None,
     ) -> list:
-        """The rows of a reading ``statement``, as dictionaries; at SERIAL, at QUORUM for several partitions, at ALL
-        (``everywhere``), or at LOCAL_ONE for what a node says of itself and of the schema.
+        """The rows of the query ``statement``, as dictionaries.
 
-        Repeated for LOOK_SECONDS where replicas or answers are missing, unless it is one ``host`` that is asked. Raises
-        Refusal: ``kvs-unreachable``, ``kvs-denied``, and NotUnderstood.
+        It runs at SERIAL, at QUORUM for several partitions, at ALL (``everywhere``), or at LOCAL_ONE for node
+        information and the schema. It is retried for LOOK_SECONDS while replicas or answers are missing, unless
+        ``host`` is given. Raises Refusal: ``kvs-unreachable``, ``kvs-denied``, and NotUnderstood.
         """
         level = ConsistencyLevel.QUORUM if quorum else ConsistencyLevel.LOCAL_ONE
         level = ConsistencyLevel.SERIAL if serial else level
@@ -272,14 +274,14 @@ class CassandraConnection:
     def compare_and_set(self, statement: str, parameters: tuple = ()) -> bool:
         """Whether a conditional ``statement`` was applied.
 
-        Raises Unsettled where nobody knows (a timeout of the commit alone says that it was, and is not told apart), and
-        Refusal ``kvs-unreachable`` or ``kvs-denied`` where it was not made.
+        Raises Unsettled if the outcome is unknown, and also for a timeout of the commit alone, although that means it
+        was applied. Raises Refusal ``kvs-unreachable`` or ``kvs-denied`` if it was not applied.
         """
         try:
             rows = self._execute(statement, parameters, ConsistencyLevel.QUORUM, None)
         except _ERRORS as error:
             refusal = self._refusal(error)
-            # Replicas that are missing at QUORUM may be missing for the commit of what was accepted.
+            # Unavailable at QUORUM may come from the commit of a write that was already accepted.
             missing = isinstance(error, Unavailable) and error.consistency == ConsistencyLevel.SERIAL
             if missing or isinstance(error, _REFUSED):
                 raise refusal from None
@@ -287,7 +289,7 @@ class CassandraConnection:
         return bool(rows[0]["[applied]"])
 
     def define(self, statement: str) -> None:
-        """Run a statement of the schema or of rights, and wait until the nodes that are up agree on the schema.
+        """Run a schema or permission statement, and wait until the nodes that are up agree on the schema.
 
         Raises Refusal: ``kvs-unreachable``, ``kvs-denied``, and NotUnderstood.
         """
@@ -342,7 +344,7 @@ class CassandraConnection:
         return explained(lost, [(host, self.port) for host in self._kvs["hosts"]])
 
     def _way_out(self, reason: str) -> str | None:
-        """What to do, where that is known better than by the refusal's code."""
+        """Advice that is more specific than the default of the refusal's code, or None."""
         if _OTHER_NAME in reason:
             return (
                 "Give hosts in atlasdb_kvs_overrides as the certificate names them. If the service itself does not "
@@ -369,7 +371,7 @@ class CassandraConnection:
 
 
 def _plain(parameter):
-    """The driver quotes by exact type: a str of Ansible's own would go into the statement as it is."""
+    """``parameter`` as a built-in type. The driver quotes by exact type, and would not quote Ansible's str subclass."""
     if parameter is None:
         return None
     return int(parameter) if isinstance(parameter, int) else str(parameter)
@@ -385,9 +387,9 @@ def _tls(kvs: dict):
         return None
     try:
         context = ssl.create_default_context(cafile=kvs.get("ca_path"))
-        # Cassandra 2.2 offers only what Python 3.10 and later have put out of their default list.
+        # Cassandra 2.2 offers only ciphers that Python 3.10 and later dropped from their default list.
         context.set_ciphers("DEFAULT")
-        # As Java does: what is in the trust store is trusted, a node's own certificate too, and no extension is missed.
+        # As in Java, any certificate in the trust store is trusted, even a node's own, and no extension is required.
         context.verify_flags |= getattr(ssl, "VERIFY_X509_PARTIAL_CHAIN", 0)
         context.verify_flags &= ~ssl.VERIFY_X509_STRICT
         validate = kvs.get("validate_certs", True)
@@ -395,7 +397,7 @@ def _tls(kvs: dict):
         if not validate:
             context.verify_mode = ssl.CERT_NONE
         if kvs.get("client_cert"):
-            # Without a password OpenSSL would ask the terminal for that of an encrypted key.
+            # Without a password, OpenSSL would prompt on the terminal if the key is encrypted.
             context.load_cert_chain(kvs["client_cert"], kvs.get("client_key") or kvs["client_cert"], password="")
     except (OSError, ValueError) as error:
         found = f"The TLS files of the key-value service cannot be used: {error}."

@@ -2,12 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A login on Cassandra that is to be shut out of a service's keyspace: what it may do there, and how that is taken.
+"""Shuts a Cassandra login out of a service's keyspace by reading and revoking its rights there.
 
-Seen on 2.2 to 5.0: ``LOGIN = false`` keeps a role from new sessions, and those that it has go on; no CQL ends one. So
-what the role may do is taken from it, and is written into the record before. A node remembers what a role may do for
-``permissions_validity`` and, of its memberships, ``roles_validity`` (2 s each by default; before 4.0 no CQL tells
-them). It remembers by role and not by session, so a session of the role that is refused shows that any is.
+Seen on 2.2 to 5.0: ``LOGIN = false`` blocks new sessions, but existing ones go on, and no CQL statement ends them. So
+the role's rights are saved in the record and then revoked. A node caches rights for ``permissions_validity`` and
+memberships for ``roles_validity`` (2 s each by default; not readable by CQL before 4.0). The cache is per role, so one
+refused session proves that all sessions of the role are refused.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from .interface import LoginState
 
 SETTLE_SECONDS = 20
 TAKEN = "taken"
-"""Where the record has, by login, what was taken from it: ``roles``, and ``rights`` by resource."""
+"""The record's key for what was revoked from each login: ``roles``, and ``rights`` by resource."""
 
 _ROLES, _PERMISSIONS = "system_auth.roles", "system_auth.role_permissions"
 
@@ -43,7 +43,7 @@ class _Role:
 
 
 class CassandraLogins:
-    """The logins of the service that ``kvs`` describes, as the one that is connected sees and changes them."""
+    """Reads and changes the logins of the service that ``kvs`` describes, acting as the connected login."""
 
     def __init__(self, kvs: dict, connection: CassandraConnection, record: CassandraRecord):
         self._kvs = kvs
@@ -87,9 +87,9 @@ class CassandraLogins:
         return None
 
     def shut_out(self, login: str, guard: Guard) -> None:
-        """Take what ``login`` may do with the keyspace, see every node refuse it, and let it log in no more.
+        """Revoke the rights of ``login`` on the keyspace, wait until every node refuses it, and disable it.
 
-        Read at ALL: what is granted and revoked is written to one replica, and each node believes its own.
+        Reads are at ALL, because grants and revocations are written to one replica, and each node trusts its own.
         """
         role = self._require(login, everywhere=True)
         held = self._held(role)
@@ -105,7 +105,7 @@ class CassandraLogins:
     def let_in(self, login: str, guard: Guard) -> None:
         """Give ``login`` what was taken from it, and nothing else."""
         taken = self._taken(login)
-        # It may log in first: one that may not, and has rights, is one that nobody can try.
+        # The login is enabled first, because the rights of a disabled login cannot be tested.
         self._settle(guard, lambda: self._login_statements(login, True) + self._givings(login, taken))
         if taken:
             self._note(login, None, guard)
@@ -147,7 +147,7 @@ class CassandraLogins:
         return role
 
     def _with_granted(self, login: str) -> dict:
-        """The role, and those that it is a member of, at whatever remove, by name."""
+        """The role and all roles that it is a member of, directly or indirectly, by name."""
         found: dict = {}
         names = [login]
         while names:
@@ -192,7 +192,7 @@ class CassandraLogins:
         ]
 
     def _givings(self, login: str, taken: dict | None) -> list:
-        """What is still to be given of ``taken``. A table or role that is gone took the right to it with it."""
+        """The GRANTs still needed to restore ``taken``. Tables and roles that no longer exist are skipped."""
         if not taken:
             return []
         held = self._held(self._require(login))
@@ -220,7 +220,7 @@ class CassandraLogins:
     def _settle(self, guard: Guard, needed) -> None:
         """Run the statements that ``needed()`` names until it names none, each while ``guard`` has the lock.
 
-        One whose answer is lost, or that a slower clock has put before what it is to undo, is sent again.
+        A statement is resent if its answer is lost, or if a slow clock dated it before the change it should undo.
         """
         statements = needed()
         deadline = time.monotonic() + SETTLE_SECONDS
@@ -230,7 +230,7 @@ class CassandraLogins:
                 try:
                     self._connection.define(statement)
                 except NotUnderstood:
-                    continue  # made meanwhile, or about what is gone meanwhile
+                    continue  # already applied, or its object no longer exists
                 except Refusal as refusal:
                     if refusal.code != "kvs-unreachable":
                         raise
@@ -250,7 +250,7 @@ class CassandraLogins:
             raise Refusal("fence-open", f"What {login} may still do cannot be tried: {refusal.found}", do) from None
 
     def _require_kept_out(self, login: str) -> None:
-        """Since 4.0 a node remembers for a moment who may log in as well."""
+        """Wait until ``login`` cannot log in. Since 4.0, nodes also cache that permission briefly."""
         deadline = time.monotonic() + SETTLE_SECONDS
         while True:
             try:
@@ -264,7 +264,7 @@ class CassandraLogins:
             time.sleep(PAUSE_SECONDS)
 
     def _wait_until_served(self, login: str) -> None:
-        """Until the nodes have forgotten that ``login`` may do nothing, as far as that can be seen."""
+        """Wait until the nodes' caches no longer refuse ``login``, if that can be tested."""
         deadline = time.monotonic() + SETTLE_SECONDS
         while (self._kvs.get("service_login") or {}).get("username") == login:
             with contextlib.suppress(Refusal), contextlib.closing(self._trial(login)) as trial:

@@ -26,9 +26,10 @@ _ORDERED = ("ByteOrderedPartitioner", "AtlasDbPartitioner", "AtlasDbOrderedParti
 
 
 def highest(connection: CassandraConnection, keyspace: str) -> int | None:
-    """The largest timestamp that was seen, which was issued however much of the table was seen; None without one.
+    """The largest timestamp read, or None. It was issued, even if only part of the table was read.
 
-    Where rows can be sought these are the newest, and the first ones, which a wrong clock may have dated ahead.
+    With an ordered partitioner, this reads the newest rows, and the first rows, which a wrong clock may have dated
+    ahead.
     """
     if table_id(connection, keyspace, TABLE) is None:
         return None
@@ -41,12 +42,12 @@ def highest(connection: CassandraConnection, keyspace: str) -> int | None:
             for _key, timestamp in _rows(connection, keyspace, one):
                 seen = timestamp if seen is None else max(seen, timestamp)
     except Refusal:
-        pass  # a witness that is not let speak, or does not answer in time, is none
+        pass  # a read that is denied or times out gives no evidence
     return seen
 
 
 def newest(connection: CassandraConnection, keyspace: str, times: list[int]) -> list[Punch | None]:
-    """See Store.punches. What one replica alone has may not be the newest."""
+    """See Store.punches. Reads at QUORUM, because a single replica may be stale."""
     if table_id(connection, keyspace, TABLE) is None:
         return [None] * len(times)
     if _is_ordered(connection):
@@ -66,14 +67,14 @@ def _is_ordered(connection: CassandraConnection) -> bool:
 
 
 def _until(millis: int) -> str:
-    """What selects the newest rows of those that were written at ``millis`` or before."""
+    """The clause that selects the newest rows written at or before ``millis``."""
     return f" WHERE token(key) >= token(0x{key_of(millis).hex()}) LIMIT {ROWS_OF_A_TIME}"
 
 
 def _rows(
     connection: CassandraConnection, keyspace: str, which: str, quorum: bool = False
 ) -> Iterator[tuple[bytes, int]]:
-    """Key and timestamp of the rows ``which``, as far as they are read in SCAN_SECONDS."""
+    """Yield key and timestamp of the rows that the clause ``which`` selects, for up to SCAN_SECONDS."""
     statement = f'SELECT key, column2 FROM "{keyspace}"."{TABLE}"{which}'
     for row in connection.scan(statement, SCAN_SECONDS, quorum):
         yield row["key"], ~row["column2"]

@@ -4,11 +4,12 @@
 
 """The record of a service on Cassandra: one row in the keyspace ``atlasdb_timelock`` of its own cluster.
 
-It stands in a table of its own, called as the service's keyspace is: services of one cluster have logins of their own,
-and none of them may use what another has made.
+Each service has its own table there, named after its keyspace, because services have separate logins, and none may use
+a table that another created.
 
-Each change is a compare-and-set on the lock's epoch and holder, so of two that come at once one is refused. One whose
-answer was lost is looked at and, where it was not made, made again."""
+Each change is a compare-and-set on the lock's epoch and holder, so one of two concurrent changes is refused. After a
+lost answer the record is read again, and the change is repeated if it was not applied.
+"""
 
 from __future__ import annotations
 
@@ -80,7 +81,7 @@ class CassandraRecord:
         return self._settled(attempt)
 
     def note(self, guard: Guard, changes: dict, release: bool) -> Record:
-        """See Store.note. A release that was done before, by the same guard, is done."""
+        """See Store.note. A repeated release by the same guard succeeds without a change."""
 
         def attempt(before: Record | None) -> Record | None:
             if release and before and not before.holder and before.document.get("released") == lock.released_by(guard):
@@ -109,17 +110,17 @@ class CassandraRecord:
         refusal = self.at_risk()
         if refusal:
             raise refusal
-        # Two that make a table at once would make two of one name, but for the id.
+        # The fixed id keeps two concurrent runs from creating two tables with the same name.
         table_id = uuid.uuid3(uuid.UUID(int=0), self._table)
         self._connection.define(
             f"CREATE TABLE IF NOT EXISTS {self._table}"
             " (bound text PRIMARY KEY, epoch bigint, holder text, document text)"
-            # A node that has died, which the others notice after 20 s, is not waited for.
+            # Reads do not wait for a dead node, which its peers take 20 s to notice.
             f" WITH id = '{table_id}' AND speculative_retry = 'ALWAYS'"
         )
 
     def _create_keyspace(self, replication: dict) -> None:
-        """With as many copies as this service has, and every other one of the cluster, whose records will be there."""
+        """Create the records' keyspace with enough replicas for every service of the cluster, since all share it."""
         others = [
             cassandra_cluster.replication(self._connection, keyspace) or replication
             for keyspace in cassandra_cluster.keyspaces(self._connection)
@@ -129,8 +130,9 @@ class CassandraRecord:
         self._connection.define(f"CREATE KEYSPACE IF NOT EXISTS {RECORD_KEYSPACE} WITH replication = {_shown(enough)}")
 
     def _find(self) -> Record | None:
-        """The record. Where a quorum has none, somebody may have given the keyspace more copies and not repaired it: a
-        look at all of them fills the empty ones.
+        """The record. If a quorum has none, a read at ALL fills any empty replicas.
+
+        Replicas are empty if somebody raised the keyspace's replication without a repair.
         """
         record = self._read()
         if record is None:
@@ -148,7 +150,7 @@ class CassandraRecord:
         return Record(row["epoch"], json.loads(row["holder"]) if row["holder"] else None, json.loads(row["document"]))
 
     def _replace(self, before: Record | None, after: Record) -> bool:
-        """Whether ``after`` now stands where ``before`` was read."""
+        """Replace ``before`` with ``after`` by compare-and-set, and return whether that was applied."""
         written = (after.epoch, _text(after.holder), _text(after.document))
         if before is None:
             return self._connection.compare_and_set(
@@ -162,8 +164,9 @@ class CassandraRecord:
         )
 
     def _settled(self, attempt) -> Record:
-        """The record once ``attempt(what is there)`` has brought it about; it is tried again where it was refused or
-        its answer was lost, until what is read says that it is done or must not be.
+        """Call ``attempt(current record)`` until it returns the new record.
+
+        A failed condition or a lost answer is retried until a read shows that the change is done or not allowed.
         """
         deadline = time.monotonic() + SETTLE_SECONDS
         while True:
@@ -182,7 +185,7 @@ class CassandraRecord:
 
 
 def _shown(replication: dict) -> str:
-    """As CREATE KEYSPACE takes it."""
+    """``replication`` in the syntax of CREATE KEYSPACE."""
     return "{" + ", ".join(f"'{name}': '{value}'" for name, value in replication.items()) + "}"
 
 
@@ -195,7 +198,7 @@ ANYWHERE = "SimpleStrategy"
 
 
 def covers(replication: dict, other: dict, nodes: dict) -> bool:
-    """Whether a keyspace with ``replication`` loses no row before one with the ``other`` may."""
+    """Whether ``replication`` protects rows against loss at least as well as ``other``."""
     if replication == other:
         return True
     if len(nodes) > 1 and _is_anywhere(replication):
@@ -218,7 +221,7 @@ def _is_anywhere(replication: dict) -> bool:
 
 
 def _copies(replication: dict, nodes: dict) -> dict:
-    """The copies by data centre; of rows that may lie anywhere, as many as may lie in each."""
+    """The number of replicas per data centre; with SimpleStrategy, the most that each could hold."""
     anywhere = replication.get("replication_factor") if _is_anywhere(replication) else None
     return {
         datacentre: min(number, _number(anywhere or replication.get(datacentre, 0)))
@@ -227,6 +230,6 @@ def _copies(replication: dict, nodes: dict) -> dict:
 
 
 def _number(factor: object) -> int:
-    """Since 4.0 ``3/1`` says that one of three copies is not kept."""
+    """The number of full replicas. Since 4.0, ``3/1`` means that one of three is transient."""
     whole, _slash, passing = str(factor).partition("/")
     return int(whole) - int(passing or 0)

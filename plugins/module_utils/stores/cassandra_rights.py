@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a login may do on a Cassandra cluster that asks for it, and the statements that would grant the rest."""
+"""A login's rights on a Cassandra cluster that enforces them, and the statements that grant the missing ones."""
 
 from __future__ import annotations
 
@@ -16,23 +16,24 @@ from .cassandra_row import TABLE
 RECORD_KEYSPACE = "atlasdb_timelock"
 _WRITING = ("SELECT", "MODIFY")
 _USING = (*_WRITING, "CREATE", "ALTER", "DROP")
-"""What AtlasDB does with its keyspace."""
+"""The rights that AtlasDB needs on its keyspace."""
 
 _EVERY = "<all keyspaces>"
 
 
 @dataclass(frozen=True)
 class Place:
-    """Where a right is held: ``name`` in GRANT and REVOKE, ``on`` in LIST PERMISSIONS, with all that it is part of."""
+    """A resource: ``name`` is its form in GRANT and REVOKE; ``on`` lists it and its parents as in LIST PERMISSIONS."""
 
     name: str
     on: list
 
 
 def missing_rights(connection: CassandraConnection, keyspace: str, has_keyspace: bool, has_table: bool) -> list:
-    """The GRANTs that the handover still needs; none where the cluster asks for no rights or does not tell them.
+    """The GRANTs that the handover still needs; none if the cluster does not enforce rights or does not show them.
 
-    ``has_keyspace`` and ``has_table``: whether those of the record are there. Who makes a table has every right to it.
+    ``has_keyspace`` and ``has_table`` say whether the record's keyspace and table exist. The creator of a table has all
+    rights on it.
     """
     held = _held(connection)
     if held is None:
@@ -57,7 +58,7 @@ def missing_rights(connection: CassandraConnection, keyspace: str, has_keyspace:
 
 
 def missing_use(connection: CassandraConnection, keyspace: str, old: str) -> list:
-    """What the login lacks to stand for ``old``. What it has by way of that one would be taken with it."""
+    """The statements that let the login replace ``old``. Rights inherited from ``old`` would be lost with its own."""
     user = quoted(connection.user)
     roles = [role["role"] for role in connection.look(f"LIST ROLES OF {user}")]
     held = _held(connection)
@@ -66,9 +67,9 @@ def missing_use(connection: CassandraConnection, keyspace: str, old: str) -> lis
 
 
 def missing_power(connection: CassandraConnection, login: str, roles: list, rights: dict) -> list:
-    """What the login lacks to take ``roles`` and, by resource, ``rights`` from ``login``, and to give them back.
+    """The GRANTs that the login needs to revoke and restore the ``roles`` and ``rights`` (by resource) of ``login``.
 
-    Whoever grants or revokes a right must hold it, and AUTHORIZE on the place.
+    Granting or revoking a right requires that right and AUTHORIZE on the resource.
     """
     held = _held(connection)
     if held is None:
@@ -106,7 +107,7 @@ def _lacking(user: str, held: dict, rights: tuple, where: Place) -> list:
 
 
 def _tells_clients(connection: CassandraConnection) -> bool:
-    """Whether this version has a table of its clients, which it shows to nobody without a right."""
+    """Whether this version has the clients table. Reading it requires a grant."""
     [row] = connection.look("SELECT release_version FROM system.local")
     return int(row["release_version"].split(".")[0]) >= 4
 
@@ -133,7 +134,7 @@ def _held(connection: CassandraConnection) -> dict | None:
 
 
 def _tables(keyspace: str) -> list:
-    """The resources on which a right to a keyspace's tables is held: the second since 4.1."""
+    """The resources that cover all tables of a keyspace. The second exists since 4.1."""
     return [f"<keyspace {keyspace}>", f"<all tables in {keyspace}>"]
 
 

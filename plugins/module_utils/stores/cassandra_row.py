@@ -20,13 +20,13 @@ PARTITION = b"ts"
 LIVE = b"ts"
 BACKUP = b"oldTs"
 MANUAL = b"tr"
-"""Where the documented manual procedure puts the backup, and where AtlasDB never looks."""
+"""The column in which the documented manual procedure puts the backup. AtlasDB never reads it."""
 
 INVALID = b"\x00"
 EMPTY = b""
 _NUMBER_BYTES = 8
 _COLUMN2 = -1
-"""Bit complement of the AtlasDB timestamp 0, under which both are written."""
+"""Bit complement of the AtlasDB timestamp 0, at which the bound and the backup are written."""
 
 
 @dataclass(frozen=True)
@@ -61,7 +61,7 @@ def decode(value: bytes | None) -> int | None:
 
 
 def cells_of(rows: list) -> Cells:
-    """The values of the partition; only for rows in which ``classify`` finds one of a kind."""
+    """The values of the partition. Valid only if ``classify`` finds no duplicate column in ``rows``."""
     found = {cell.column: cell.value for cell in rows}
     return Cells(found.get(LIVE), found.get(BACKUP), found.get(MANUAL))
 
@@ -92,7 +92,7 @@ def classify(table: str, rows: list) -> StoreState:
 
 
 def _odd(table: str, counted: list) -> str | None:
-    """Why the rows are none that AtlasDB writes, as a sentence, or None."""
+    """A sentence that says why AtlasDB cannot have written these rows, or None."""
     for cell in counted:
         name = cell.column.decode("ascii")
         same = [other for other in counted if other.column == cell.column]
@@ -159,9 +159,9 @@ def invalidating(keyspace: str, cells: Cells) -> str:
 
 
 def restoring(keyspace: str, cells: Cells, number: int, guarded: bool = False) -> str:
-    """``number`` becomes the live bound; a backup that counted is emptied, as AtlasDB's own restore leaves it.
+    """The batch that makes ``number`` the live bound and empties a valid backup, as AtlasDB's own restore does.
 
-    With ``guarded`` it stays, or is put there: beside a live bound AtlasDB's own migration refuses it.
+    With ``guarded`` the backup is kept or created: AtlasDB's own migration refuses a live bound that has a backup.
     """
     changes = [(LIVE, cells.live, encode(number))]
     if decode(cells.backup) is not None:
@@ -177,7 +177,7 @@ def opening(keyspace: str, cells: Cells) -> str:
 
 
 def repairing(keyspace: str, cells: Cells) -> str:
-    """The backup that stands in column 0x7472 is written where AtlasDB looks for it, and stays there as well."""
+    """The batch that copies the backup from column 0x7472 to where AtlasDB looks for it."""
     number = cells.manual
     changes = [(LIVE, cells.live, INVALID), (BACKUP, cells.backup, number), (MANUAL, number, number)]
     return batch(keyspace, changes)
@@ -216,7 +216,7 @@ def writing(keyspace: str) -> str:
 
 
 def table_name(keyspace: str) -> str:
-    """The table with its keyspace, both quoted: the one may have upper case, the other begins with an underscore."""
+    """The qualified table name, quoted because the keyspace may have upper case and the table begins with ``_``."""
     return f'"{keyspace}"."{TABLE}"'
 
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Try what the nodes of a Cassandra cluster let a login do, by a session of it with every one of them."""
+"""Tests what a login may do on a Cassandra cluster, by connecting to every node as that login."""
 
 from __future__ import annotations
 
@@ -17,10 +17,10 @@ PAUSE_SECONDS = 0.2
 
 
 class CassandraTrial:
-    """``login`` is the one of ``kvs["service_login"]``, and ``tables`` are those of its keyspace.
+    """A session as ``login``, which is ``kvs["service_login"]``. ``tables`` are the tables of its keyspace.
 
-    Raises Refusal ``kvs-denied`` where it does not get in, ``kvs-unreachable``, and ``config-secret-encrypted`` where
-    its password is not known.
+    Raises Refusal ``kvs-denied`` if the login is rejected, ``kvs-unreachable``, and ``config-secret-encrypted`` if its
+    password is unknown.
     """
 
     def __init__(self, kvs: dict, login: str, tables: list):
@@ -31,7 +31,7 @@ class CassandraTrial:
         self._login = login
         name = f'"{kvs["keyspace"]}"."{TABLE}"'
         self._reading = f"SELECT * FROM {name} LIMIT 1"
-        # Rights are looked at before the key, and an empty one is refused: whoever may write learns that.
+        # Rights are checked before the key, so only a login that may write gets the error about the empty key.
         self._writing = f"DELETE FROM {name} WHERE key = 0x AND column1 = 0x00 AND column2 = 0"
         others = [f'SELECT * FROM "{kvs["keyspace"]}"."{table}" LIMIT 1' for table in tables if table != TABLE]
         self._statements = [self._reading, self._writing, *others]
@@ -60,11 +60,11 @@ class CassandraTrial:
             time.sleep(PAUSE_SECONDS)
 
     def is_served(self) -> bool:
-        """Whether every node lets it read its timestamp."""
+        """Whether every node lets the login read the timestamp table."""
         return all(self._answer(host, self._reading) == "" for host in self._connection.hosts())
 
     def _let(self) -> str | None:
-        """What is not refused, by the first node and statement for which that is so."""
+        """A sentence about the first statement that a node does not refuse, or None."""
         for host in self._connection.hosts():
             for statement in self._statements:
                 answer = self._answer(host, statement)
@@ -73,7 +73,7 @@ class CassandraTrial:
         return None
 
     def _answer(self, host, statement: str) -> str | None:
-        """None where the node refuses it, a sentence where it does not answer, empty where it lets it."""
+        """None if the node refuses ``statement``, "" if it allows it, and a sentence if it does not answer."""
         try:
             self._connection.look(statement, host=host)
         except NotUnderstood:

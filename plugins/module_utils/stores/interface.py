@@ -13,7 +13,7 @@ from ..proofs import Guard
 from ..refusal import Refusal
 
 PUNCH_TABLE = "punch table"
-"""The witness of ``Store.corroboration`` that clients write wherever their timestamps come from."""
+"""The source in ``Store.corroboration`` that clients write to, whichever timestamp service they use."""
 
 
 @dataclass(frozen=True)
@@ -44,10 +44,12 @@ class Record:
 
 @dataclass(frozen=True)
 class LoginState:
-    """A login of the key-value service: whether it is as before any fence, is shut out, and is the one that looks. One
-    that a run has left in between is neither enabled nor shut out.
+    """The state of a login of the key-value service.
 
-    ``missing_rights`` are the statements that would let the one that looks change that and make its sessions harmless;
+    ``enabled`` means that it is as before any fence, and ``own`` that we are connected with it. A login that a run left
+    half-changed is neither ``enabled`` nor ``shut_out``.
+
+    ``missing_rights`` are the statements that would let our login change this one and make its sessions harmless.
     ``elsewhere`` names other databases in which it has sessions, or other keyspaces in which it has rights.
     """
 
@@ -58,7 +60,7 @@ class LoginState:
     elsewhere: list
 
     def counts_as_enabled(self, wanted: bool) -> bool:
-        """Whether it is enabled, for whoever wants it to be so or not: in between it is not as it is ``wanted``."""
+        """Whether the login counts as enabled. A half-changed login counts as the opposite of ``wanted``."""
         return self.enabled if wanted else not self.shut_out
 
 
@@ -75,12 +77,12 @@ class Store:
     """A key-value service. Every method may raise Refusal ``kvs-unreachable``, ``kvs-denied`` or ``kvs-lock-held``."""
 
     ends_sessions = False
-    """Whether the sessions of a login that is shut out are ended. Where not, they may do nothing any more."""
+    """Whether shutting out a login ends its sessions. Otherwise they stay open without any rights."""
 
     def identity(self) -> dict:
-        """What tells this key-value service from any other: see the module identity.
+        """The values that identify this key-value service: see the module identity.
 
-        Raises Refusal ``kvs-identity`` for one that only follows another.
+        Raises Refusal ``kvs-identity`` for a standby.
         """
         raise NotImplementedError
 
@@ -89,13 +91,13 @@ class Store:
         raise NotImplementedError
 
     def corroboration(self) -> list:
-        """Timestamps that were issued, by other witnesses than the bound: ``{"source", "number"}``. Writes nothing."""
+        """Issued timestamps from sources other than the bound: ``{"source", "number"}``. Writes nothing."""
         raise NotImplementedError
 
     def punches(self, times: list) -> list:
-        """What clients had written down last at each of ``times``, by their clocks: a Punch, or None. Writes nothing.
+        """The latest Punch, or None, at each of ``times`` by the clients' clocks. Writes nothing.
 
-        ``times`` are milliseconds since 1970. Raises Refusal where nobody could read whether there is something.
+        ``times`` are milliseconds since 1970. Raises Refusal if it cannot read whether there are punches.
         """
         raise NotImplementedError
 
@@ -104,9 +106,10 @@ class Store:
         return None
 
     def records_elsewhere(self, nodes: list) -> list:
-        """What runs wrote down of these ``nodes`` beside another timestamp table that this store could be taken for.
+        """The records that name these ``nodes`` but belong to another timestamp table that could be mistaken for ours.
 
-        ``run_id``, whether it ``moved`` the service, and the ``table`` with what it says, in words. Writes nothing.
+        Each has ``run_id``, ``moved`` (whether the run moved the service) and ``table`` (its name and state, as text).
+        Writes nothing.
         """
         return []
 
@@ -115,26 +118,25 @@ class Store:
         raise NotImplementedError
 
     def record_at_risk(self) -> Refusal | None:
-        """Why the record could be lost where the service's own data is not, and what mends that. Writes nothing."""
+        """A Refusal with the remedy if the record is less durable than the service's data. Writes nothing."""
         return None
 
     def filled_table(self) -> str | None:
-        """A table that has rows, where the service would keep its own, or None. Writes nothing."""
+        """A non-empty table in the service's schema or keyspace, or None. Writes nothing."""
         raise NotImplementedError
 
     def sessions(self, ignore: list) -> list:
         """The sessions of others: ``{"user", "application", "address", "port"}``, without those that ``ignore`` names.
 
-        What the login may not see of a session is empty; the session is listed all the same. Where the store tells it,
-        ``since`` is when it began, and ``seconds`` how long ago that was.
+        Fields that the login may not see are empty, but the session is still listed. ``since`` is its start and
+        ``seconds`` its age, if the store reports them.
         """
         raise NotImplementedError
 
     def session_view(self) -> dict:
-        """How much ``sessions`` can show: ``complete``, and where that is False, what else has to be looked at.
+        """Whether ``sessions`` is ``complete``, and what else to inspect if it is not.
 
-        ``own``: our own connections (``address``, ``port``); ``addresses`` and ``ports``: where the servers' clients
-        connect to.
+        ``own`` lists our connections (``address``, ``port``). Clients connect to ``addresses`` and ``ports``.
         """
         return {"complete": True, "own": [], "addresses": [], "ports": []}
 
@@ -165,7 +167,7 @@ class Store:
         raise NotImplementedError
 
     def open_up(self, guard: Guard | None) -> Change:
-        """Take from a live bound what makes AtlasDB's own migration refuse it; embedded nodes may use it meanwhile.
+        """Unguard a live bound, so that AtlasDB's own migration accepts it. Embedded nodes may use it meanwhile.
 
         Raises as ``invalidate`` does.
         """
@@ -178,7 +180,7 @@ class Store:
     def take_lock(
         self, holder: dict, service: str, take_over: str | None, above: int = 0, planned: int | None = None
     ) -> Record:
-        """Take the lock for ``holder``, with the next epoch, above ``above``; unchanged where it has it already.
+        """Take the lock for ``holder``, with the next epoch, above ``above``; a no-op if it has the lock.
 
         Raises OperatorLocked while another run has it, unless ``take_over`` names that run, and Refusal ``plan-stale``
         unless the record is still at the epoch ``planned``, where that is given.
@@ -193,43 +195,42 @@ class Store:
         raise NotImplementedError
 
     def login(self, login: str) -> LoginState | None:
-        """What there is of a login, or None where there is none of that name. Writes nothing.
+        """The state of ``login``, or None if it does not exist. Writes nothing.
 
-        Raises Refusal ``fence-unsupported`` where it cannot be shut out at all, ``fence-denied`` where it is not shown.
+        Raises Refusal ``fence-unsupported`` if it cannot be shut out, ``fence-denied`` if we may not read its state.
         """
         raise NotImplementedError
 
     def require_login(self, login: str) -> LoginState:
-        """The same. Raises Refusal ``fence-login`` where there is none. Writes nothing."""
+        """The state of ``login``. Raises Refusal ``fence-login`` if it does not exist. Writes nothing."""
         state = self.login(login)
         if state is None:
             raise Refusal("fence-login", f"There is no login {login}.")
         return state
 
     def require_told(self, login: str, enabled: bool) -> bool:
-        """Whether it is enabled now, which is ``enabled``. Raises Refusal ``fence-open`` where it is not."""
+        """Whether ``login`` is enabled now. Raises Refusal ``fence-open`` if that differs from ``enabled``."""
         after = self.require_login(login).counts_as_enabled(enabled)
         if after != enabled:
             raise Refusal("fence-open", f"{login} was told to be {'en' if enabled else 'dis'}abled, and is not.")
         return after
 
     def missing_use(self, old: str, looker: str) -> list:
-        """What this store's own login lacks to stand for ``old``, the service's, as statements. Writes nothing.
+        """The statements that the connected login needs to replace ``old``, the service's login. Writes nothing.
 
-        Its sessions must be ones that the login ``looker`` sees.
+        The login ``looker`` must be able to see its sessions.
         """
         raise NotImplementedError
 
     def untried(self, login: str) -> str | None:
-        """Why nobody could see that ``login``, the service's, is shut out, as a sentence; else None. Writes nothing."""
+        """A sentence on why shutting out the service's ``login`` could not be verified, or None. Writes nothing."""
         return None
 
     def put_login(self, login: str, enabled: bool, guard: Guard) -> LoginChange:
-        """Let ``login`` in again as it was, or shut it out with the sessions it has; unchanged where that was done
-        before.
+        """Restore ``login`` as it was, or shut it out along with its sessions; a no-op if that is already done.
 
-        Raises Refusal ``fence-open`` where a session does not end or may still do something, ``operator-lock-lost``,
-        and for letting somebody in while the bound is not live ``bound-moved`` or the state's own code.
+        Raises Refusal ``fence-open`` if a session does not end or keeps a right, and ``operator-lock-lost``. Restoring
+        a login while the bound is not live raises ``bound-moved`` or the state's own code.
         """
         raise NotImplementedError
 
@@ -239,14 +240,14 @@ class Store:
 
 
 class FateUnknown(Refusal):
-    """A change was sent, and may still be made: nobody could see what became of it."""
+    """A change was sent and its outcome is unknown: it may still be applied."""
 
     def result(self) -> dict:
         return {**super().result(), "fate_unknown": True}
 
 
 def unseen(refusal: Refusal) -> FateUnknown:
-    """What ``refusal`` says of a look after a change was sent."""
+    """``refusal`` as FateUnknown, for a read that failed after a change was sent."""
     return FateUnknown(
         refusal.code,
         f"{refusal.found} A change was sent, and whether it was made is unknown.",

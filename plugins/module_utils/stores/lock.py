@@ -53,14 +53,15 @@ def must_take(
 
 
 def next_epoch(record: Record | None, above: int) -> int:
-    """The epoch of who takes the lock now. A record that came back with an older copy of its store knows fewer than
-    ``above``, the highest that anybody has obeyed.
+    """The epoch for the next holder of the lock.
+
+    ``above`` is the highest epoch that anybody has obeyed. A record restored from an older copy of its store is lower.
     """
     return max(record.epoch if record else 0, above) + 1
 
 
 def require_guard(record: Record | None, guard: Guard | None) -> None:
-    """Refuse an effect unless ``guard`` has the lock; without a guard, while anybody has it."""
+    """Refuse an effect unless ``guard`` has the lock. Without a guard, refuse it if any run has the lock."""
     holder = record.holder if record else None
     if guard is None:
         if holder:
@@ -75,7 +76,7 @@ def require_guard(record: Record | None, guard: Guard | None) -> None:
 
 
 def released_by(guard: Guard) -> dict:
-    """What stands in a record as ``released`` once ``guard`` has given the lock back."""
+    """The value of ``released`` in a record after ``guard`` has released the lock."""
     return {"run_id": guard.run_id, "epoch": guard.epoch}
 
 

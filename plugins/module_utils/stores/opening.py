@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Opens the store that the options ``kvs`` name, and says whether it has to show that it is the one that was meant."""
+"""Opens the store that the ``kvs`` options name, and says how its certificate is verified."""
 
 from __future__ import annotations
 
@@ -29,12 +29,12 @@ def open_store(kvs: dict) -> Store:
 
 VERIFIED = "verified"
 UNNAMED = "unnamed"
-"""An authority has to vouch for it, and for which host is not looked at, as the service itself does."""
+"""The certificate's authority is verified but its host name is not, as in the service itself."""
 
 OFF = "off"
-"""It has a certificate to show, perhaps, and whoever has configured us says that nobody shall look at it."""
+"""The operator has turned off verification of any certificate that the store presents."""
 NONE = "none"
-"""No certificate is asked for: there is no TLS, or for PostgreSQL no authority that would have to vouch for one."""
+"""No certificate is required: there is no TLS or, for PostgreSQL, no authority to verify against."""
 
 
 def trust_in(kvs: dict) -> str:

@@ -38,7 +38,7 @@ class PostgresStore(Store):
         self._connection.close()
 
     def _place(self, cursor) -> Place:
-        """Where the service's table is. Once it was found, no other is taken for it (Refusal ``kvs-identity``)."""
+        """The place of the service's table. Raises Refusal ``kvs-identity`` if another has replaced the one found."""
         if self._found is None:
             place = postgres_table.find(cursor, self._table, self._login, self._search_path)
             self._found = place if place.oid else None
@@ -155,8 +155,8 @@ class PostgresStore(Store):
     def _effect(self, guard: Guard | None, decide, is_achieved) -> Change:
         """Run ``decide(cursor, place, before)``, which returns whether it changed anything, and read back.
 
-        The record's row and the table are locked before the state is read, and until the commit. A commit whose answer
-        is lost is neither done nor undone: what is there afterwards says which, by ``is_achieved(state)``.
+        The record's row and the table are locked before the state is read, and until the commit. If the commit's answer
+        is lost, ``is_achieved(state)`` tells from the state read back whether it was applied.
         """
         before, changed, lost = None, False, None
 
@@ -184,7 +184,7 @@ class PostgresStore(Store):
         raise Refusal("bound-moved", f"It was changed, and is otherwise when read back: {after}.")
 
     def _record_key(self, place) -> str:
-        """One record a bound, so that two services that share one share its lock."""
+        """The record's key. There is one per bound, so two services that share a bound share its lock."""
         return f"{place.schema or ''}.{self._table}"
 
     def record(self) -> Record | None:
@@ -221,7 +221,7 @@ class PostgresStore(Store):
             self._require_guard(cursor, place, guard)
             if enabled:
                 require_openable(postgres_table.state(cursor, place, self._table))
-            # Not what was seen before: a run that is over by now may have changed it.
+            # The state is read again, because a run that has ended since may have changed it.
             if postgres_login.state(cursor, login).enabled != enabled:
                 postgres_login.put(cursor, login, enabled)
 
@@ -230,7 +230,7 @@ class PostgresStore(Store):
         return LoginChange(before, self.require_told(login, enabled), ended)
 
     def _require_guard(self, cursor, place: Place, guard: Guard | None) -> None:
-        """Refuse unless ``guard`` has the lock, and the table is the one for which its run has taken it."""
+        """Refuse unless ``guard`` has the lock and the table is the one that its run began with."""
         record = postgres_record.read(cursor, self._record_key(place), keep=True)
         lock.require_guard(record, guard)
         known = (record.document.get("identity") or {}).get("table_oid") if record and guard else None
@@ -239,7 +239,7 @@ class PostgresStore(Store):
             raise Refusal("kvs-identity", found)
 
     def _end_sessions(self, login: str, guard: Guard) -> list:
-        """Until several looks find none: one that was let in just before is seen a moment later."""
+        """End the sessions of ``login`` until several checks find none: a new session takes a moment to appear."""
 
         def work(cursor) -> list:
             self._require_guard(cursor, self._place(cursor), guard)
@@ -261,7 +261,7 @@ class PostgresStore(Store):
         return self._record_key(self._place(cursor))
 
     def _repeatable(self, work):
-        """Run ``work``, which does the same when it is done twice, once more where its answer was lost."""
+        """Run the idempotent ``work``, and retry it once if its answer is lost."""
         try:
             return self._connection.write(work)
         except ConnectionLost:

@@ -38,15 +38,15 @@ _BEGIN = (
     " SET LOCAL idle_in_transaction_session_timeout = '60s';"
     # A row hidden by a policy must be an error: it would look like an empty table.
     " SET LOCAL row_security = off;"
-    # In another style psycopg reads no time.
+    # psycopg cannot parse times in any other style.
     " SET LOCAL datestyle = 'ISO'"
 )
-# Where the login's changes are not waited for, one that was read back could still be lost with the server's power.
+# With synchronous_commit off, a power failure could lose a change that was already read back.
 _KEEP = "; SELECT set_config('synchronous_commit', 'local', true) WHERE current_setting('synchronous_commit') = 'off'"
 
 
 class ConnectionLost(Refusal):
-    """The connection broke inside a transaction, which is neither done nor undone until somebody looks."""
+    """The connection broke inside a transaction, whose outcome is unknown until it is read back."""
 
 
 class PostgresConnection:
@@ -104,8 +104,8 @@ class PostgresConnection:
     def write(self, work):
         """The result of ``work(cursor)``, committed.
 
-        Raises ConnectionLost where the answer was lost, and only once the lost session is gone, so that whoever looks
-        then sees what became of it for good; FateUnknown where that could not be waited for.
+        Raises ConnectionLost if the answer was lost, but only after the lost session has ended, so that the next read
+        sees the final outcome. Raises FateUnknown if that wait fails.
         """
         session = None
         try:
@@ -154,7 +154,7 @@ class PostgresConnection:
         parameters = {
             **parameters_of(self._kvs),
             "application_name": APPLICATION_NAME,
-            # That of a database without one, SQL_ASCII, would make bytes of every name.
+            # A database without an encoding (SQL_ASCII) would otherwise return every name as bytes.
             "client_encoding": "UTF8",
             "connect_timeout": CONNECT_TIMEOUT_SECONDS,
             # A lost connection must be noticed within the window, not after the system's two hours.
@@ -162,7 +162,7 @@ class PostgresConnection:
             "keepalives_interval": 2,
             "keepalives_count": 3,
             "tcp_user_timeout": 15000,
-            # With a Kerberos ticket in the environment it would encrypt by GSSAPI, and verify no certificate.
+            # With a Kerberos ticket in the environment libpq would encrypt by GSSAPI, and verify no certificate.
             "gssencmode": "disable",
         }
         try:
@@ -225,7 +225,7 @@ class PostgresConnection:
         return brief(reason.replace(secret, "***") if secret else reason)
 
     def _lock_held(self) -> Refusal:
-        """Who keeps the lock on the timestamp table or on the record, as a refusal."""
+        """A refusal that names who holds the lock on the timestamp table or the record."""
         table, record_schema = self._watched
         with self.transaction(read_only=True) as cursor:
             cursor.execute(
@@ -252,7 +252,7 @@ class PostgresConnection:
 
 
 def _lines(error) -> list:
-    """What the server or libpq says, but for libpq's hints, which it indents: they ask whether the server runs."""
+    """The lines of ``error`` without libpq's indented hints, which ask whether the server runs."""
     lines = [line.rstrip(".") for line in str(error).strip().splitlines() if not line.startswith("\t")]
     return lines or [type(error).__name__]
 
@@ -271,14 +271,15 @@ def _to_get_in(reason: str) -> str | None:
 
 
 def _of_each_address(error) -> list:
-    """Where there are several addresses, what became of each, as psycopg lists it."""
+    """The error for each address, as psycopg lists them when there are several."""
     found = [re.match(r"- host: .*?, hostaddr: \S+: (?:connection failed: )?(.*)", line) for line in _lines(error)]
     return list(dict.fromkeys(one[1] for one in found if one))
 
 
 def as_itself(cursor) -> None:
-    """Be the login itself, until the transaction ends, and not a role that was set for it, as for the new one of a
-    fence: that one is not shown the login's sessions, and may not end them.
+    """Act as the login itself until the transaction ends, even if it has a default role, as a fence's new login does.
+
+    That role may neither see nor end the login's sessions.
     """
     cursor.execute("SET LOCAL ROLE NONE")
 
@@ -286,7 +287,7 @@ def as_itself(cursor) -> None:
 def _own_session(cursor) -> dict:
     """This session, as the login itself sees it, and the server and timeline that it is on.
 
-    The timeline is that of the file being written: after a failover the control file names the old one for a while.
+    The timeline comes from the current WAL file: after a failover the control file names the old one for a while.
     """
     as_itself(cursor)
     cursor.execute(

@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A login on PostgreSQL that is to be shut out of a service's database: what there is of it, and the statements.
+"""Reads the state of a PostgreSQL login, and shuts it out of a service's database.
 
-A role is one for all databases of a server. NOLOGIN keeps it from new sessions, and ends none that it has.
+A role is shared by all databases of a server. NOLOGIN blocks new sessions, but does not end existing ones.
 """
 
 from __future__ import annotations
@@ -18,11 +18,11 @@ except ImportError:
 
 
 def state(cursor, login: str) -> LoginState | None:
-    """None where there is no such role. Writes nothing."""
+    """The state of ``login``, or None if there is no such role. Writes nothing."""
     cursor.execute(
         "SELECT r.rolcanlogin, r.rolname = session_user, quote_ident(r.rolname), quote_ident(current_user),"
         " me.rolsuper, r.rolsuper, me.rolcreaterole,"
-        # Since version 16 the right to make roles is one over those that it was given.
+        # Since version 16, CREATEROLE covers only the roles granted with ADMIN OPTION.
         " current_setting('server_version_num')::int < 160000 OR pg_has_role(r.oid, 'MEMBER WITH ADMIN OPTION'),"
         " pg_has_role(r.oid, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE'),"
         " ARRAY(SELECT DISTINCT datname::text FROM pg_stat_activity"
@@ -38,7 +38,7 @@ def state(cursor, login: str) -> LoginState | None:
 
 
 def _missing(name: str, user: str, is_super: bool, of_super: bool, may_alter: bool, rules: bool, ends: bool) -> list:
-    """The statements that would let the collection's login do it."""
+    """The statements that would let the collection's login alter the role and end its sessions."""
     if is_super:
         return []
     if of_super:
@@ -48,13 +48,13 @@ def _missing(name: str, user: str, is_super: bool, of_super: bool, may_alter: bo
 
 
 def put(cursor, login: str, enabled: bool) -> None:
-    """Let the role log in, or no more."""
+    """Allow or forbid the role to log in."""
     statement = sql.SQL("ALTER ROLE {} LOGIN" if enabled else "ALTER ROLE {} NOLOGIN")
     cursor.execute(statement.format(sql.Identifier(login)))
 
 
 def end_sessions(cursor, login: str) -> list:
-    """Tell the sessions of the role in this database to end; which they were, as Store.sessions says them."""
+    """Terminate the role's sessions in this database, and return them in the form of Store.sessions."""
     cursor.execute(
         "SELECT usename, coalesce(application_name, ''), coalesce(host(client_addr), ''), client_port,"
         " pg_terminate_backend(pid) FROM pg_stat_activity"
@@ -70,8 +70,8 @@ def end_sessions(cursor, login: str) -> list:
 def missing_use(cursor, schema: str, old: str, looker: str) -> list:
     """The statements that would let this login use the tables in ``schema`` as their owner does, and make others there.
 
-    AtlasDB makes, alters and drops tables, so the right to read and write them is not enough. What it makes must be
-    ``old``'s to use as well, which may have to come back; and the login ``looker`` must see where its sessions are.
+    AtlasDB creates, alters and drops tables, so read and write rights are not enough. ``old`` must be able to use new
+    tables too, since the service may go back to it. The login ``looker`` must see where this login connects from.
     """
     cursor.execute(
         "SELECT DISTINCT"

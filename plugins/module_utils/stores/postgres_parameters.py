@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What PostgreSQL's client library is told of a connection.
+"""The connection parameters for PostgreSQL's client library.
 
-It hears it from ``kvs`` alone: neither from the environment of whoever runs this, nor from files in their home folder.
+They come from ``kvs`` alone, never from the user's environment or home folder.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from ..way import taken
 DEFAULT_PORT = 5432
 VERIFYING = ("verify-ca", "verify-full")
 _NO_FILE = "/dev/null/none"
-"""Nothing can lie there. Where the library is given no path at all, it looks into the home folder."""
+"""A path that cannot exist. Without any path, the library would search the home folder."""
 
 _COPY_IT = "Copy it to the controller, and name it there with {} in atlasdb_kvs_overrides."
 
@@ -28,7 +28,7 @@ _COPY_IT = "Copy it to the controller, and name it there with {} in atlasdb_kvs_
 def hosts_of(kvs: dict) -> list[tuple[str, int]]:
     """Host and port of each of ``kvs.hosts``: ``host``, ``host:port``, ``[v6]:port``, or an IPv6 address alone.
 
-    Raises Refusal ``config-invalid`` where one has a port that is none.
+    Raises Refusal ``config-invalid`` for an invalid port.
     """
     found = []
     for given in kvs["hosts"]:
@@ -42,7 +42,7 @@ def hosts_of(kvs: dict) -> list[tuple[str, int]]:
 
 
 def sslmode_of(kvs: dict) -> str:
-    """How strict the connection is, in PostgreSQL's words: as the service itself, and less only where that was said."""
+    """The sslmode of the connection: as strict as the service's, unless the operator has relaxed it."""
     mode = kvs.get("sslmode") or ("verify-full" if kvs.get("ca_path") else "prefer")
     return "require" if mode in VERIFYING and not kvs.get("validate_certs", True) else mode
 
@@ -50,7 +50,7 @@ def sslmode_of(kvs: dict) -> str:
 def parameters_of(kvs: dict) -> dict[str, str | int]:
     """Where to connect to, as whom, and how, for psycopg.connect.
 
-    Raises Refusal: ``config-invalid`` for a host that is none, ``kvs-unreachable`` for a file that is not here.
+    Raises Refusal: ``config-invalid`` for an invalid host, ``kvs-unreachable`` for a file missing on this machine.
     """
     hosts, mode = hosts_of(kvs), sslmode_of(kvs)
     ends = [taken().end_of(host, port) for host, port in hosts]
@@ -70,13 +70,13 @@ def parameters_of(kvs: dict) -> dict[str, str | int]:
     return {
         "host": ",".join(host for host, _port in hosts),
         "port": ",".join(str(port) for _host, port in ends),
-        # Wherever the way to a host begins, its certificate has its name. Without this, psycopg would take it from the
-        # environment.
+        # A forwarded connection still verifies the certificate against the host's name. If hostaddr were left out,
+        # psycopg would take it from the environment.
         "hostaddr": "" if ends == hosts else ",".join(address for address, _port in ends),
         "user": kvs["user"],
         "password": kvs.get("password") or "",
         "dbname": kvs["database"],
-        # AtlasDB's driver takes the primary too. One host alone is asked what it is, and refused in words.
+        # AtlasDB's driver picks the primary too. A single host is checked later, for a clear refusal.
         "target_session_attrs": "primary" if len(hosts) > 1 else "any",
         "sslmode": mode,
         **files,
@@ -86,7 +86,7 @@ def parameters_of(kvs: dict) -> dict[str, str | int]:
 
 
 def _file(kvs: dict, option: str) -> str:
-    """The path that ``option`` names; a service's configuration names one on its node."""
+    """The path in ``option``, checked to be readable here: a service's configuration names paths on its node."""
     path = kvs[option]
     try:
         with open(path, "rb"):
@@ -97,10 +97,10 @@ def _file(kvs: dict, option: str) -> str:
 
 
 class _Environment:
-    """The variables of the process that the library would go by (all begin with PG), while somebody connects.
+    """Hides the PG* environment variables from the library while a connection is being made.
 
-    They are taken from the process alone. ``os.environ`` is a copy, which keeps them, so whatever else runs in this
-    process and asks Python finds them there. Connections may be made by several threads at once.
+    They are unset only in the process environment. ``os.environ`` is a copy and keeps them, so other Python code in
+    this process still sees them. Several threads may connect at once.
     """
 
     def __init__(self) -> None:

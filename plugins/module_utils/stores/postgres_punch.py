@@ -22,8 +22,8 @@ NEWEST = 10_000
 def highest(cursor: Cursor, place: Place, name: str) -> int | None:
     """The largest timestamp in the newest rows, None where there are none; ``name`` is the timestamp table's.
 
-    To read the rows of years takes seconds of the outage. Rows that a wrong clock has dated ahead count as well, and do
-    not take the place of the newest.
+    Reading years of rows would add seconds to the outage. Rows that a wrong clock dated ahead are read too, and do not
+    displace the newest.
     """
     table = _table(cursor, place, name)
     if table is None:

@@ -4,7 +4,7 @@
 
 """The record of a service on PostgreSQL: one row in the schema ``atlasdb_timelock`` of its own database.
 
-Every function takes the cursor of an open transaction, so that an effect and what the record says of it are one.
+Every function takes the cursor of an open transaction, so that an effect and its entry in the record are atomic.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ def _exists(cursor) -> bool:
 
 def missing_rights(cursor) -> list:
     """The statements that would let the login keep a record here; none where it may."""
-    # A list of rights in one call asks whether any of them is held.
+    # Each right is checked separately: a call with a list is true if any one of them is held.
     cursor.execute(
         "SELECT n.oid IS NOT NULL, c.oid IS NOT NULL,"
         " coalesce(has_schema_privilege(n.oid, 'USAGE'), false),"
@@ -95,9 +95,9 @@ def take_lock(
     """See Store.take_lock."""
     if not _exists(cursor):
         _require_rights(cursor)
-        # Two that make it at once would fail.
+        # Concurrent creation of the table would fail.
         cursor.execute("SELECT pg_advisory_xact_lock(hashtext(%s))", (_TABLE,))
-        # CREATE SCHEMA IF NOT EXISTS wants the right to make one also where it is there.
+        # CREATE SCHEMA IF NOT EXISTS needs the CREATE right even if the schema exists.
         cursor.execute("SELECT to_regnamespace(%s) IS NULL", (SCHEMA,))
         if cursor.fetchone()[0]:
             cursor.execute(f"CREATE SCHEMA {SCHEMA}")
@@ -120,7 +120,7 @@ def take_lock(
 
 
 def note(cursor, key: str, guard: Guard, changes: dict, release: bool) -> Record:
-    """See Store.note. A release that was done before, by the same guard, is done."""
+    """See Store.note. A repeated release by the same guard succeeds without a change."""
     record = read(cursor, key, keep=True)
     if release and record and not record.holder and record.document.get("released") == lock.released_by(guard):
         return record

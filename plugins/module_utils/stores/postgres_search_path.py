@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The schemas in which the sessions of a service find its tables, whoever asks.
+"""Finds the schemas in which a service's sessions look for tables, whichever login we connect with.
 
-The server works them out of settings, and of what the service's role may use. Both can be read by any other login.
+The server derives them from settings and from the rights of the service's role. Any login can read both.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ def schemas_of(cursor: Cursor, login: str, at_start: str | None) -> list[str] | 
     """The schemas that the search path of ``login`` leads to, in its order; None where nobody can tell.
 
     ``at_start`` is the search path that the service itself asks for when it connects, or None. It wins over what is set
-    for the role, for the database and in the server's configuration. An empty one is one that nobody knows.
+    for the role, for the database and in the server's configuration. An empty string means unknown.
     """
     if at_start == "":
         return None
@@ -59,14 +59,14 @@ def elements(path: str) -> list[str]:
 
 
 def _of_server(cursor: Cursor) -> str | None:
-    """What the server's configuration says, or None where our own login has a search path, which hides that."""
+    """The search path in the server's configuration, or None if our login's own setting hides it."""
     cursor.execute("SELECT reset_val, source IN ('user', 'database user') FROM pg_settings WHERE name = 'search_path'")
     ((path, is_own),) = cursor.fetchall()
     return None if is_own else path
 
 
 def _role(cursor: Cursor, login: str, wanted: str) -> str | None:
-    """Who the sessions of ``login`` are, for which the role ``wanted`` is set; None where there is no such login."""
+    """The effective role of ``login``, whose ``role`` setting is ``wanted``; None if there is no such login."""
     cursor.execute(
         "SELECT coalesce((SELECT other.rolname FROM pg_roles other WHERE other.rolname = %s AND pg_has_role(me.oid,"
         " other.oid, CASE WHEN current_setting('server_version_num')::int < 160000 THEN 'MEMBER' ELSE 'SET' END)),"

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a PostgreSQL server says of itself: which one it is, and who has a session."""
+"""Queries about a PostgreSQL server: its identity and its sessions."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from .postgres_connection import APPLICATION_NAME, as_itself
 
 
 def identity(cursor) -> dict:
-    """Server, timeline, database, and how far its log is on disk.
+    """Server, timeline, database, and the flushed WAL position.
 
     Raises Refusal ``kvs-identity`` for a standby: its sessions and its rows are not those of the service.
     """
@@ -47,8 +47,8 @@ def missing_rights(cursor) -> list:
 def sessions(cursor, ignore: list) -> list:
     """The sessions of others in this database; see Store.sessions.
 
-    Of another role's session a plain login sees user and application name, and nothing else: neither its kind, so that
-    only the lack of a user tells a vacuum from a client.
+    An unprivileged login sees only the user and application name of another role's session. The backend type is hidden,
+    so only the missing user distinguishes a vacuum from a client.
     """
     as_itself(cursor)
     cursor.execute(

@@ -31,8 +31,11 @@ _PREFIX = re.compile(r"^([A-Za-z_][A-Za-z0-9_$]*)?\Z")
 
 @dataclass(frozen=True)
 class Place:
-    """Where a table of that name is: its schema and its oid, or None; and the state, where the place alone is cause to
-    refuse. ``others`` are the schemas that have one of that name as well."""
+    """The schema and oid of a table, or None for both.
+
+    ``problem`` is the store's state if the location alone is a reason to refuse. ``others`` are the other schemas with
+    a table of that name.
+    """
 
     schema: str | None
     oid: int | None = None
@@ -48,9 +51,9 @@ def table_name(prefix: str) -> str:
 
 
 def find(cursor, name: str, login: str, at_start: str | None = None) -> Place:
-    """Where the table is that the sessions of ``login`` use; ``at_start`` as in ``schemas_of``.
+    """The place of the table that the sessions of ``login`` use; ``at_start`` as in ``schemas_of``.
 
-    Raises Refusal ``kvs-identity`` where there are several, and nobody can tell which of them that is.
+    Raises Refusal ``kvs-identity`` if there are several tables and the login's search path is unknown.
     """
     cursor.execute(
         "SELECT n.nspname, c.oid::bigint, c.relkind::text FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace"
@@ -71,7 +74,7 @@ def find(cursor, name: str, login: str, at_start: str | None = None) -> Place:
 
 
 def words(cursor, schema: str, name: str) -> str | None:
-    """What the table of that name in ``schema`` says, with its own name; None where there is none."""
+    """The name and state of the table ``name`` in ``schema``, as text; None if it does not exist."""
     cursor.execute(
         "SELECT has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT')"
         " FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE n.nspname = %s AND c.relname = %s",
@@ -88,8 +91,10 @@ def words(cursor, schema: str, name: str) -> str | None:
 
 
 def choose(name: str, found: list, schemas: list | None, login: str) -> Place:
-    """The place of the table, of all relations of its name (schema, oid, kind), for a ``login`` that looks in
-    ``schemas``. Where nobody knows those, there is one relation at most."""
+    """Choose the table that ``login`` uses among ``found``, the relations (schema, oid, kind) with its name.
+
+    ``schemas`` is the login's search path. If that is unknown, ``found`` has at most one relation.
+    """
     order = [row[0] for row in found] if schemas is None else schemas
     visible = sorted((row for row in found if row[0] in order), key=lambda row: order.index(row[0]))
     if not visible:
@@ -172,7 +177,7 @@ def classify(table: str, columns: list, rows: list) -> StoreState:
 
 
 def _both(table: str, columns: list, rows: list) -> StoreState:
-    """Both columns: AtlasDB's own migration refuses that, and its embedded service looks at the live one alone."""
+    """The state with both columns. AtlasDB's migration refuses it; its embedded service reads only the live column."""
     reason = f"{table} has both columns, {LIVE} and {LEGACY}."
     if len(rows) == 1:
         live, legacy = (rows[0][columns.index(name)] for name in (LIVE, LEGACY))
@@ -184,14 +189,14 @@ def _both(table: str, columns: list, rows: list) -> StoreState:
 def lock(cursor, place: Place, name: str) -> None:
     """Keep everybody else from reading or changing the table until the transaction ends.
 
-    Raises Refusal ``kvs-identity`` where another has come in its place.
+    Raises Refusal ``kvs-identity`` if the table was replaced.
     """
     cursor.execute(sql.SQL("LOCK TABLE {} IN ACCESS EXCLUSIVE MODE").format(_identifier(place, name)))
     require_same(cursor, place, name)
 
 
 def rename(cursor, place: Place, name: str, before: str, after: str) -> None:
-    """AtlasDB's own statement, in either direction."""
+    """Rename the column with AtlasDB's own statement, in either direction."""
     cursor.execute(
         sql.SQL("ALTER TABLE {} RENAME {} TO {}").format(
             _identifier(place, name), sql.Identifier(before), sql.Identifier(after)
@@ -212,16 +217,16 @@ def guard(cursor, place: Place, name: str) -> None:
 
 
 def open_up(cursor, place: Place, name: str) -> None:
-    """Take it away again."""
+    """Drop the column that ``guard`` added."""
     statement = sql.SQL("ALTER TABLE {} DROP COLUMN {}").format(_identifier(place, name), sql.Identifier(LEGACY))
     cursor.execute(statement)
 
 
 def filled_table(cursor, login: str, at_start: str | None) -> str | None:
-    """A table that has rows, in the first schema where ``login`` looks, since AtlasDB makes its own there; None without
-    one. Where nobody knows that schema, in any that is not the server's own.
+    """A non-empty table in the first schema of the search path of ``login``, where AtlasDB creates tables; or None.
 
-    One that our own login may not read counts as well: what nobody can see is not empty.
+    If that schema is unknown, all but the system schemas are searched. A table that our login may not read counts as
+    non-empty.
     """
     schemas = schemas_of(cursor, login, at_start)
     cursor.execute(

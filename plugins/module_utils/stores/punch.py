@@ -4,8 +4,8 @@
 
 """AtlasDB's table of timestamps by wall clock, whatever store it is in: what a row says.
 
-Each client writes a row when it starts and once a minute: its clock, and a timestamp of then. It does so since 0.158.6
-also while it is idle (KeyValueServicePuncherStore.java, AsyncPuncher.java). Rows are never deleted. A row's key is the
+Each client writes a row when it starts and once a minute: its clock, and a current timestamp. Since 0.158.6 idle
+clients do so too (KeyValueServicePuncherStore.java, AsyncPuncher.java). Rows are never deleted. A row's key is the
 clock with all bits flipped, so the newest row comes first.
 """
 
@@ -15,7 +15,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 ROWS_OF_A_TIME = 3
-"""A client that could not write a timestamp writes that one when it can. The rows beside it have newer ones."""
+"""Several rows are read: a client writes an old timestamp late after a failure, and nearby rows have newer ones."""
 
 
 @dataclass(frozen=True)
@@ -29,8 +29,8 @@ class Punch:
 def key_of(millis: int) -> bytes:
     """The key of a row that was written at ``millis``.
 
-    That is AtlasDB's encodeUnsignedVarLong, which keeps the order of numbers: as many bits are set as bytes follow the
-    first, one is not, and seven of each byte are left for the number.
+    The encoding is AtlasDB's order-preserving encodeUnsignedVarLong: a 1 bit for each byte after the first, then a 0
+    bit, which leaves seven bits per byte for the number.
     """
     size = max(1, -(-max(millis, 0).bit_length() // 7))
     number = ((1 << (size - 1)) - 1) << (7 * size + 1) | max(millis, 0)

@@ -18,7 +18,7 @@ def require_usable(state: StoreState) -> None:
 
 
 def another_number(number: int, expected: int) -> Refusal:
-    """What speaks against a bound that is not the one that was read before. A client only makes it higher."""
+    """The refusal for a bound that has changed since it was read. Clients only ever raise it."""
     do = CODES["bound-below-record"].do if number < expected else None
     return Refusal("bound-moved", f"The bound is {number}, and {expected} was expected.", do)
 
@@ -37,11 +37,11 @@ def require_openable(state: StoreState) -> None:
 
 
 def require_restorable(state: StoreState, raise_only: bool = False, guarded: bool = False) -> None:
-    """Refuse with the state's own code, unless it is that the table holds no number.
+    """Refuse with the state's own code, unless the table is merely empty.
 
-    With ``guarded`` the bound may be live already, if it is guarded; a live one that is not belongs to embedded nodes.
-    With ``raise_only`` refuse ``bound-moved`` where the bound is not live: an invalidation that was still under way has
-    applied, and what would take it back might come late as well, under a successor that has gone forward.
+    With ``guarded`` a live bound is accepted only if it is guarded: an unguarded one belongs to embedded nodes. With
+    ``raise_only`` a bound that is not live is refused as ``bound-moved``: an invalidation in flight was applied, and a
+    write that undoes it could also arrive late, after a later run has gone forward.
     """
     if guarded and state.guarded:
         return
@@ -60,8 +60,8 @@ def require_restorable(state: StoreState, raise_only: bool = False, guarded: boo
 def next_bound(state: StoreState, at_least: int, record: Record | None) -> int:
     """The number to restore: at least what is asked, and above the store's number and every number on record.
 
-    A process left over from before goes on as soon as it finds the very number that it holds in memory, so none is ever
-    put back. Raises Refusal ``bound-out-of-range`` where no headroom is left.
+    An old number is never restored, because a leftover process resumes as soon as it finds the number it has in memory.
+    Raises Refusal ``bound-out-of-range`` where no headroom is left.
     """
     known = max(state.bound or 0, state.backup or 0, record.highest() if record else 0)
     number = max(at_least, known + 1)

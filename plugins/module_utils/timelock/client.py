@@ -31,7 +31,7 @@ _NAMESPACES = wire.Request("POST", "/tl/management/getNamespaces", 200, wire.par
 _FIRST_PAUSE = 0.05
 _LONGEST_PAUSE = 1.0
 _ELECTION_SECONDS = 10.0
-"""Two leaders for longer are no election: a change of leader took 0.6 to 8.3 s in the recordings, most of it load."""
+"""The longest that an election may show two leaders. Recorded changes of leader took 0.6 to 8.3 s, mostly from load."""
 _SETTLE_SECONDS = 1.0
 """How long a server may go on pointing elsewhere after another has become leader."""
 _DIAGNOSIS_SECONDS = 2.0
@@ -77,7 +77,7 @@ class TimeLock:
         self._leader: Server | None = None
         self._highest: dict[str, int] = {}
         self.requests = 0
-        """How many requests were sent that only a leader serves. One whose answer was lost may have been served."""
+        """The number of leader-only requests sent. A request whose answer was lost may have been served."""
 
     @property
     def urls(self) -> list[str]:
@@ -86,7 +86,7 @@ class TimeLock:
 
     @property
     def leader(self) -> str | None:
-        """The URL of whoever last answered as the leader does."""
+        """The URL of the server that last answered as leader."""
         return self._leader.url if self._leader else None
 
     def nodes(self) -> list[dict]:
@@ -128,7 +128,7 @@ class TimeLock:
         return sorted({name for answer in answers if answer.kind == wire.ANSWERED for name in answer.value})
 
     def _has_no_list(self) -> bool:
-        """Whether a majority is TimeLock, and does not know what it is asked for a list of namespaces."""
+        """Whether a majority of the servers are TimeLock but lack the endpoint that lists namespaces."""
         listings, pings = (self._ask_all(request, self._whole) for request in (_NAMESPACES, _LEADER_PING))
         lacking = [listing.status == 404 and ping.kind == wire.ANSWERED for listing, ping in zip(listings, pings)]
         return sum(lacking) >= self.quorum
@@ -138,8 +138,8 @@ class TimeLock:
         one leads.
 
         Returns ``leader`` (a URL) and ``answers``: for each server ``url``, ``answer`` (a kind of ``wire``),
-        ``detail``, and ``leader``, the URL of whom it holds for the leader (or None). A pong proves that its
-        server leads with a quorum, but not that the namespace can issue timestamps.
+        ``detail``, and ``leader``, the URL of the leader that it sees (or None). A pong proves that its server leads
+        with a quorum, but not that the namespace can issue timestamps.
         """
         path = f"/{require_namespace(namespace)}/timestamp-management/ping"
         request = wire.Request("GET", path, 200, wire.parse_pong)
@@ -191,9 +191,8 @@ class TimeLock:
         """Make ``namespace`` issue only timestamps above ``timestamp``; a lower one than it already issues
         changes nothing.
 
-        An answer that was lost is asked for again, since repeating does no harm
-        (PersistentTimestamp.increaseTo takes the larger). TimeLock's consent proves nothing: read a fresh
-        timestamp afterwards.
+        The request is resent if its answer is lost, since repeating does no harm (PersistentTimestamp.increaseTo takes
+        the larger). A successful answer proves nothing: read a fresh timestamp afterwards.
         """
         if not 0 <= timestamp <= LARGEST_BOUND:
             raise Refusal(
@@ -207,10 +206,10 @@ class TimeLock:
             return list(pool.map(lambda server: self._wire.ask(server, request, deadline), self.servers))
 
     def _ask_who_leads(self, deadline: Deadline) -> list[wire.Answer]:
-        """All servers' answers, each with the value True or False, or None from one that has no leader for everything.
+        """Each server's answer to whether it leads: True, False, or None if it has no cluster-wide leader.
 
-        With ``leader-mode: LEADER_PER_CLIENT`` there is no path /leader (PaxosResourcesFactory.java, 0.1175.0). Its
-        namespaces a server lists in every mode.
+        With ``leader-mode: LEADER_PER_CLIENT`` there is no path /leader (PaxosResourcesFactory.java, 0.1175.0). A
+        server lists its namespaces in every mode.
         """
         answers = self._ask_all(_LEADER_PING, deadline)
         if all(answer.status != 404 for answer in answers):
@@ -222,7 +221,7 @@ class TimeLock:
         ]
 
     def _ask_quorum(self, ask: Callable[[Deadline], list[wire.Answer]]) -> list[wire.Answer]:
-        """All servers' answers, a majority of them successes, as soon as that is so."""
+        """All servers' answers from the first round in which a majority succeeds."""
         answers = []
         for answers in self._rounds(lambda: ask(self._trying)):
             if sum(answer.kind == wire.ANSWERED for answer in answers) >= self.quorum:
@@ -232,9 +231,9 @@ class TimeLock:
         raise self._below_quorum(answers)
 
     def _rounds(self, ask):
-        """The answers that ``ask`` gets, again and again until the time is over.
+        """Yield the answers of repeated calls of ``ask`` until the deadline.
 
-        A round that the deadline cut short says less than the one before, so it counts only where it got somewhere.
+        A round that the deadline cut short says less than the one before, so it is yielded only if it has a success.
         """
         yield ask()
         for pause in _pauses():
@@ -264,7 +263,7 @@ class TimeLock:
         return nodes
 
     def _ask_leader(self, namespace: str, request: wire.Request):
-        """The value of the one 2xx answer: each server in turn, those pointed to first, until the deadline."""
+        """The value of the first 2xx answer. Servers are tried in turn, redirect targets first, until the deadline."""
         slow: set[Server] = set()
         answers = []
         for answers in self._rounds(lambda: self._sweep(request, slow)):
@@ -327,7 +326,7 @@ class TimeLock:
         return explained(Refusal(code, found), [(server.host, server.port) for server in silent])
 
     def _no_answer(self, namespace: str, answers: list[wire.Answer]) -> Refusal:
-        """Why no server served ``namespace`` in time, by asking only what creates nothing."""
+        """The refusal that says why no server served ``namespace`` in time. Its diagnosis creates nothing."""
         found = f"No server served namespace {namespace} in time: {_words(answers)}."
         listing = [answer.value for answer in self._ask_all(_NAMESPACES, self._whole) if answer.kind == wire.ANSWERED]
         absent = len(listing) >= self.quorum and not any(namespace in names for names in listing)
@@ -358,7 +357,7 @@ def _pauses():
 
 
 def _hopeless(answers: list[wire.Answer]) -> bool:
-    """Whether no waiting will make any of these an answer of TimeLock."""
+    """Whether all ``answers`` are failures that waiting cannot fix."""
     return all(answer.kind in (wire.TLS, wire.NOT_TIMELOCK) for answer in answers)
 
 

@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What is asked of a TimeLock cluster: who leads, where a namespace is, and whether anybody else uses it. Brings a
-namespace above a timestamp.
+"""Queries a TimeLock cluster for its leader and for a namespace's timestamp and use, and fast-forwards a namespace.
 
-A look is a result of timelock_info with a fresh timestamp."""
+A look is a result of timelock_info with a fresh timestamp.
+"""
 
 from __future__ import annotations
 
@@ -35,17 +35,16 @@ _STRICT = ("timelock-tls", "timelock-not-timelock")
 
 
 def look(timelock: TimeLock, fresh_of: str | None = None) -> dict:
-    """What the cluster is, and the next timestamp of the namespace ``fresh_of``, which creates and consumes.
+    """The cluster's state. With ``fresh_of``, this creates that namespace and consumes its next timestamp.
 
-    Returns ``nodes`` (see TimeLock.nodes; each with ``leader_seen`` too, the URL of whom it holds for the leader, None
-    without ``fresh_of``), ``leader`` (a URL or None), ``quorum`` (servers that make one),
-    ``namespaces`` (as they were before a fresh timestamp was asked for), ``fresh_timestamp`` (or None),
-    ``requests`` (how many requests were sent for it) and ``asked``: whether anything was asked that creates a
-    namespace.
+    Returns ``nodes`` (see TimeLock.nodes; each with ``leader_seen`` too, the URL of the leader that it sees, None
+    without ``fresh_of``), ``leader`` (a URL or None), ``quorum`` (its size), ``namespaces`` (as they were before a
+    fresh timestamp was asked for), ``fresh_timestamp`` (or None), ``requests`` (how many requests were sent for it) and
+    ``asked``: whether anything was asked that creates a namespace.
 
     Raises Refusal as TimeLock does; ``timelock-clusters-differ`` when two of the URLs lead to one server; and without
     ``fresh_of`` also when only a minority of the servers is not TimeLock, or refuses the certificate. With it, such a
-    server is no more than reported: the leader's quorum has been proved, and a handover must be able to go on.
+    server is only reported: the leader's quorum has been proved, and a handover must be able to go on.
     """
     nodes = timelock.nodes()
     for node in nodes:
@@ -90,9 +89,9 @@ def _require_distinct(nodes: list[dict]) -> None:
 def bring_above(timelock: TimeLock, namespace: str, timestamp: int, check_mode: bool = False) -> dict:
     """Make ``namespace`` issue only timestamps above ``timestamp``; where it already does, nothing is sent.
 
-    Returns ``changed``; ``before``, the fresh timestamp found, and ``fresh_timestamp``, the last of two read
-    back (both are consumed); ``leader``; ``taken``, the stamp of the moment before the reading back;
-    ``asked``, False in check mode, where none of these is known and ``changed`` means that it may.
+    Returns ``changed``; ``before``, the fresh timestamp found, and ``fresh_timestamp``, the last of two read back (both
+    are consumed); ``leader``; ``taken``, the stamp of the moment before the reading back; ``asked``, False in check
+    mode, where none of these is known and ``changed`` means "might change".
 
     Raises Refusal: ``bound-out-of-range``; ``timelock-behind`` where a fresh timestamp read back is not above
     ``timestamp``; ``timelock-went-backwards``; and as TimeLock and ``look`` do.
@@ -138,11 +137,11 @@ _LONGEST_PAUSE = 1.0
 
 
 def await_moved(look: Callable[[], dict], earlier: dict, seconds: float) -> dict:
-    """The last of the looks that ``look`` takes, with ``moved``: whether anybody but they took a timestamp since the
-    look ``earlier``, which is waited for as long as ``seconds``.
+    """Call ``look`` for up to ``seconds``, until another client has taken a timestamp since the look ``earlier``.
 
-    Counted are looks under one leader: a new one goes on up to 1,000,000 further up, so that counting begins again with
-    its first look. And a request whose answer was lost may have taken one too. Raises Refusal as ``look`` does.
+    Returns the last look, with ``moved`` saying whether that happened. Counting restarts when the leader changes,
+    because a new leader skips up to 1,000,000 timestamps. A request of ours whose answer was lost may have taken a
+    timestamp too. Raises Refusal as ``look`` does.
     """
     deadline, pause = time.monotonic() + seconds, _FIRST_PAUSE
     first, own = earlier, 0
@@ -159,8 +158,10 @@ def await_moved(look: Callable[[], dict], earlier: dict, seconds: float) -> dict
 
 
 def wait_for_quiet(earlier: dict, seconds: float) -> None:
-    """Until ``seconds`` after the moment since when the namespace was quiet at the look ``earlier``. Raises Refusal
-    ``timelock-not-quiet`` where nobody can say how long ago that was."""
+    """Sleep until ``seconds`` after the start of the quiet period in the look ``earlier``.
+
+    Raises Refusal ``timelock-not-quiet`` if the elapsed time is unknown.
+    """
     passed = since(earlier["quiet_from"])
     if passed is None:
         found = "The first look at the namespace was on another machine, or before a restart of this one."
@@ -169,9 +170,9 @@ def wait_for_quiet(earlier: dict, seconds: float) -> None:
 
 
 def require_quiet(earlier: dict, later: dict) -> None:
-    """Raise Refusal ``timelock-not-quiet`` unless nobody but the two looks took a timestamp, under one leader.
+    """Raise Refusal ``timelock-not-quiet`` if the leader changed or anybody took a timestamp between the two looks.
 
-    A new leader of TimeLock goes on up to 1,000,000 further up, which would hide what others took.
+    A new leader skips up to 1,000,000 timestamps, which would hide those that others took.
     """
     if earlier["leader"] != later["leader"]:
         found = f"TimeLock's leader changed from {earlier['leader']} to {later['leader']} meanwhile."
@@ -191,7 +192,7 @@ PROVED_FOR = {
 
 
 def proved_for(params: dict) -> dict:
-    """What a proof is to name, none where none is wanted. Raises ValueError for some but not all of it."""
+    """The fields that a proof must name; empty if no proof is wanted. Raises ValueError if only some are given."""
     given = {name: params[name] for name in PROVED_FOR if params[name] is not None}
     if given and len(given) < len(PROVED_FOR):
         raise ValueError(f"A proof needs all of {', '.join(PROVED_FOR)}; given were only {', '.join(given)}.")
@@ -199,7 +200,7 @@ def proved_for(params: dict) -> dict:
 
 
 def proof_of(timelock: TimeLock, namespace: str, given: dict, fresh: int | None, taken: dict | None) -> dict | None:
-    """The proof, or None where none was wanted or nothing was asked. ``taken``: the stamp of before ``fresh`` was."""
+    """The proof, or None if none was wanted or nothing was asked. ``taken`` was stamped before ``fresh`` was read."""
     if not given or fresh is None:
         return None
     return {

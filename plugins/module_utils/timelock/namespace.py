@@ -18,10 +18,9 @@ _LEGAL = re.compile(r"[a-zA-Z0-9_-]+\Z")
 def why_illegal(name: str) -> str | None:
     """Why TimeLock cannot serve ``name``, as a sentence, or None.
 
-    TimelockNamespaces.PATH_REGEX (0.1175.0) allows the characters and bans tl and lw; leader is banned, lk is
-    another resource's path, leaderPaxos is the leader log's own name and hidden in getNamespaces; 100
-    characters were seen to work and 256 not (TimeLock 0.905.0). TimeLock reads "a;b" as "a", so no character
-    may be left to it.
+    TimelockNamespaces.PATH_REGEX (0.1175.0) allows the characters and bans tl and lw; leader is banned, lk is another
+    resource's path, leaderPaxos is the leader log's own name and hidden in getNamespaces; 100 characters were seen to
+    work and 256 not (TimeLock 0.905.0). TimeLock reads "a;b" as "a", so every character must be checked here.
     """
     if not _LEGAL.match(name):
         return f"The namespace {name!r} holds other characters than letters, digits, _ and -."

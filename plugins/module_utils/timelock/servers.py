@@ -61,8 +61,8 @@ def parse_server(url: str) -> Server:
 def parse_servers(urls: list) -> tuple[Server, ...]:
     """The servers listed, in their order.
 
-    Raises Refusal: ``inventory-empty`` for none, ``timelock-not-timelock`` for what is no server's URL,
-    ``timelock-clusters-differ`` for one that is listed twice (a quorum of such a list is none).
+    Raises Refusal: ``inventory-empty`` for none, ``timelock-not-timelock`` for an invalid URL,
+    ``timelock-clusters-differ`` for a server listed twice (it would count twice towards a quorum).
     """
     if not urls:
         raise Refusal("inventory-empty", "No TimeLock server is listed.")
@@ -98,7 +98,7 @@ def in_order(urls: list) -> list:
 
 
 def in_common(urls: list, others: list) -> set:
-    """HOST, PORT and context path of the servers that two lists of URLs have both, however they are spelt.
+    """HOST, PORT and context path of the servers that are in both lists of URLs, however they are spelt.
 
     Entries that are no URL are left out. The scheme does not count.
     """
@@ -126,9 +126,9 @@ def _addresses(server: Server) -> set:
 def find_listed(servers: tuple[Server, ...], named: Server) -> Server | None:
     """The listed server that another one calls ``named``, or None.
 
-    A server names the others by host and port as its own cluster configuration has them, with a context path
-    only if that configuration has one (RedirectRetryTargeter.java, 0.1175.0). So the listed path counts, and
-    a host may go by another name that has the same address. What is not listed is never asked.
+    A server names the others by host and port as its own cluster configuration has them, with a context path only if
+    that configuration has one (RedirectRetryTargeter.java, 0.1175.0). So the listed path counts, and a host may go by
+    another name that has the same address. An unlisted server is never asked.
     """
     if named in servers:
         return named

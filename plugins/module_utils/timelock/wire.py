@@ -28,7 +28,7 @@ NOT_TIMELOCK = "not TimeLock"
 TLS = "TLS"
 SILENT = "silent"
 
-# Only as the second agent does this name make TimeLock say who leads (ProtocolAwareness.java, 0.1175.0).
+# TimeLock names the leader only if atlasdb-http-client is the second agent (ProtocolAwareness.java, 0.1175.0).
 USER_AGENT = "atlasdb-timelock-ansible/1.0.0 atlasdb-http-client/2.0"
 
 _CONNECT_SECONDS = 2.0
@@ -41,8 +41,7 @@ _MEDIA_TYPE = re.compile(r"^[a-z0-9.+-]{1,40}/[a-z0-9.+-]{1,40}\Z")
 
 @dataclass(frozen=True)
 class Request:
-    """What is asked of a server: ``path`` below its base, ``success`` its status, ``parse`` its body's
-    reader.
+    """A request: ``path`` is below the server's base, ``success`` is the expected status, ``parse`` reads the body.
 
     ``parse`` takes the body's text and raises ValueError for one that TimeLock does not send.
     """
@@ -78,7 +77,7 @@ def parse_long(text: str) -> int:
 
 
 def parse_nothing(text: str) -> None:
-    """Nothing; ValueError for anything else."""
+    """Raise ValueError unless the body is empty."""
     if text:
         raise ValueError("not empty")
 
@@ -190,7 +189,7 @@ class Wire:
         else:
             connection = http.client.HTTPConnection(server.host, server.port, timeout=connect_seconds)
         try:
-            # The connection has the server's own name, for its certificate, wherever the way to it begins.
+            # The certificate is checked against the server's own name, even if the connection is forwarded.
             connected = socket.create_connection(taken().end_of(server.host, server.port), connect_seconds)
             if server.scheme == "https":
                 connected = self._context.wrap_socket(connected, server_hostname=server.host)
@@ -247,7 +246,7 @@ def _judge_redirect(server: Server, request: Request, location: str) -> Answer:
     except ValueError:
         return Answer(server, NOT_TIMELOCK, "answered 308 without naming another server", status=308)
     if target.path.endswith(request.path.partition("?")[0]):
-        # TimeLock names a server's base; a proxy that moves requests elsewhere names the request's new place.
+        # TimeLock redirects to a server's base URL, whereas a proxy redirects to the full request path.
         return Answer(server, NOT_TIMELOCK, f"answered 308 as a proxy does, to {target.host}", status=308)
     return Answer(server, REDIRECTED, f"pointed to {target.url}", target=target, status=308)
 
@@ -266,7 +265,7 @@ def _type(headers) -> str:
 
 
 def _error_name(body: bytes) -> str:
-    """The name in an error body of TimeLock's own, which holds nothing of the request, as words; else nothing."""
+    """The errorName of a TimeLock error body, for a message, or "". The name contains nothing from the request."""
     try:
         name = _json(body)["errorName"]
     except (ValueError, TypeError, KeyError):
@@ -275,7 +274,7 @@ def _error_name(body: bytes) -> str:
 
 
 class Deadline:
-    """The moment, ``seconds`` from its making, by which an operation ends."""
+    """The time by which an operation must end: ``seconds`` after the object is created."""
 
     def __init__(self, seconds: float):
         self._end = time.monotonic() + seconds
