@@ -11,7 +11,7 @@ import socket
 
 
 def spelled(address: str) -> str:
-    """``address`` in one spelling, IPv4 in IPv6 as IPv4. Raises ValueError for what is none."""
+    """``address`` in canonical form, with IPv4-mapped IPv6 as IPv4. Raises ValueError for an invalid address."""
     parsed = ipaddress.ip_address(address)
     mapped = getattr(parsed, "ipv4_mapped", None)
     return (mapped or parsed).compressed
@@ -24,7 +24,7 @@ def split(endpoint: str) -> tuple:
 
 
 def addresses_of(host: str) -> list:
-    """Every address of ``host``, a name or an address, as this machine resolves it; none where it does not."""
+    """The addresses that this machine resolves ``host`` (a name or an address) to; empty if it does not resolve."""
     try:
         answers = socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)
     except (OSError, UnicodeError):
@@ -33,10 +33,10 @@ def addresses_of(host: str) -> list:
 
 
 class AddressSet:
-    """Those that are named, and those in a network that is named: ``10.0.0.5``, ``10.1.0.0/16``."""
+    """A set of addresses, given singly or as networks: ``10.0.0.5``, ``10.1.0.0/16``."""
 
     def __init__(self, named: list):
-        """Raises ValueError for what is neither an address nor a network."""
+        """Raises ValueError for an entry that is neither an address nor a network."""
         named = [text.strip() for text in named]
         self._addresses = {spelled(text) for text in named if "/" not in text}
         self._networks = [ipaddress.ip_network(text, strict=False) for text in named if "/" in text]
@@ -49,10 +49,10 @@ class AddressSet:
 
 
 class Endpoints:
-    """Every one of ``ports`` at every one of ``addresses``; at any address where none is named."""
+    """All combinations of ``addresses`` and ``ports``. If ``addresses`` is empty, any address matches."""
 
     def __init__(self, addresses: list, ports: list):
-        """Raises ValueError for an address that is none."""
+        """Raises ValueError for an invalid address."""
         self._texts = addresses
         self._addresses = AddressSet(addresses)
         self._ports = set(ports)

@@ -30,7 +30,7 @@ _ALIVE = (
     (r"host key|host identification", "Check the host's key, and correct its line in known_hosts."),
     (r"permission denied|incorrect password|authentication fail", "Correct ansible_user, or its key or password."),
 )
-"""The same for a host that Ansible calls unreachable, although it has answered."""
+"""Patterns and advice for a host that Ansible calls unreachable, although it has answered."""
 
 _REACH = (
     "Mend the connection: ansible HOST -m ansible.builtin.ping tries it. Only if the host is gone for"

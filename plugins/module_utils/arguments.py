@@ -36,7 +36,7 @@ KVS = {
         "client_key": {"type": "path", "no_log": False},
         "sslmode": {"type": "str", "choices": ["disable", "allow", "prefer", "require", "verify-ca", "verify-full"]},
         "verify_names": {"type": "bool"},
-        # True asks for no more than sslmode and verify_names do: client_config raises those where the operator says so.
+        # True adds no check to sslmode and verify_names: client_config tightens those if the operator asks for it.
         "validate_certs": {"type": "bool", "default": True},
     },
 }

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a bound is: the number in the key-value service that no issued timestamp exceeds, its limits and its states.
+"""Limits and states of the bound, the number in the key-value service that no issued timestamp exceeds.
 
 Source of the numbers: AtlasDB PersistentUpperLimit.java (buffer), AtlasDbFactory.java (no-op value).
 """
@@ -18,7 +18,7 @@ BUFFER = 1_000_000
 
 _SECONDS_OF_A_THOUSAND_YEARS = 1000 * 31_557_600
 LARGEST_BOUND = MAX_LONG - BUFFER - _SECONDS_OF_A_THOUSAND_YEARS * 1_000_000
-"""Above it there is no headroom for a thousand years at a million timestamps a second."""
+"""The largest bound that leaves headroom for a thousand years at a million timestamps a second."""
 
 ACTIVE = "active"
 INVALIDATED = "invalidated"
@@ -30,12 +30,13 @@ _DIGITS = re.compile(r"^[0-9]+\Z")
 
 @dataclass(frozen=True)
 class StoreState:
-    """What a key-value service says of its bound.
+    """The state of the bound in a key-value service.
 
-    ``state`` is one of ACTIVE, INVALIDATED, ABSENT, AMBIGUOUS; ``bound`` the live number or None, ``backup`` the kept
-    one or None. ``code`` and ``reason`` say what is wrong, for ABSENT, AMBIGUOUS and numbers that AtlasDB never writes.
-    ``empty_table`` is set where the table is the right one, and holds no number. ``guarded`` is set where the bound is
-    live beside what makes AtlasDB's own migration refuse the store, as the way back leaves it until all nodes serve.
+    ``state`` is one of ACTIVE, INVALIDATED, ABSENT, AMBIGUOUS; ``bound`` is the live number or None, ``backup`` the
+    kept one or None. ``code`` and ``reason`` say what is wrong, for ABSENT, AMBIGUOUS and numbers that AtlasDB never
+    writes. ``empty_table`` means that the table is the right one, but holds no number. ``guarded`` means that the bound
+    is live, but AtlasDB's own migration would refuse the store. The way back keeps the store guarded until all nodes
+    serve.
     """
 
     state: str

@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The sessions of others at a key-value service, by what it says itself and by looks at the sockets of its hosts.
+"""Other clients' sessions at a key-value service, from its own list and from the sockets on its hosts.
 
-A look is a result of kvs_sockets_info with ``host`` (its name), ``address`` (where the inventory says that it is), and
-``failed`` (why there is no look, a sentence or None).
+A look is a result of kvs_sockets_info with ``host`` (its name), ``address`` (from the inventory), and ``failed`` (why
+the look failed, a sentence or None).
 """
 
 from __future__ import annotations
@@ -22,8 +22,8 @@ NODES = "nodes"
 def sessions_of(store: Store, ignore: list, looks: list) -> dict:
     """``sessions`` (see Store.sessions) and ``view``: ``kind``, ``addresses``, ``ports``, ``hosts`` and ``unseen``.
 
-    Of a session that is known by its socket alone ``user`` and ``application`` are empty, and ``at`` is its other end.
-    ``hosts`` are the names of those whose look counts, ``unseen`` sentences on what nobody looked at.
+    A session known only by its socket has an empty ``user`` and ``application``, and the server's endpoint in ``at``.
+    ``hosts`` names the hosts whose look counts. ``unseen`` has sentences on the hosts that were not inspected.
     """
     view = store.session_view()
     if view["complete"]:
@@ -50,7 +50,7 @@ def strangers(sessions: list, known: AddressSet) -> list:
 
 
 def words(sessions: list) -> str:
-    """Sessions for a person, counted, with a port by which the process is found on its machine."""
+    """The sessions as text, grouped and counted, with a client port that identifies the process on its machine."""
     names = [
         f"of {one['user']} ({one['application'] or 'no name'}) from {one['address'] or 'an unknown address'}"
         if "at" not in one
@@ -72,8 +72,8 @@ def _key(session: dict) -> tuple:
 def _covered(look: dict, place: dict) -> set:
     """The addresses of the cluster whose sockets a look shows.
 
-    Those that something listens on there, those that the host has, and the one by which the inventory names it: where
-    the server is down, nobody listens.
+    The host's listening addresses, its own addresses and its inventory address all count, since nothing listens while
+    the server is down.
     """
     if look["failed"]:
         return set()
@@ -84,8 +84,7 @@ def _covered(look: dict, place: dict) -> set:
 def _sessions(look: dict, place: dict) -> list:
     """The connections to the cluster that a look shows.
 
-    A server that listens on all addresses is reached by every one that the host has, and not only by that which it
-    tells its clients.
+    A server that listens on all addresses is reachable at every address of its host, not only the advertised one.
     """
     listening = set(look["listening"])
     found = []

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What an effect on the bound asks for before it happens, and what it says afterwards."""
+"""The preconditions and the result of an effect on the bound."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ from .stores.interface import Change, Store
 def require_proofs(store: Store, params: dict, above: int | None) -> Guard | None:
     """Refuse unless ``params`` (arguments.PROOFS) prove all nodes offline, and TimeLock above ``above``.
 
-    ``above`` is None where nothing is asked of TimeLock. With ``accept_unproven`` what is missing is waived; what is
-    there is checked all the same. Returns the lock under which the proofs were taken, None where there are none.
+    ``above`` is None if no proof of TimeLock is required. ``accept_unproven`` waives missing proofs, but given proofs
+    are still checked. Returns the lock under which the proofs were taken, or None without proofs.
     """
     waived = bool(params["accept_unproven"])
     timelock, offline = params["timelock_proof"], params["offline_proofs"]
@@ -45,7 +45,7 @@ def change_result(change: Change, params: dict) -> dict:
 
 
 def require_in_time(elapsed: float, limit: float) -> None:
-    """Raise Refusal window-too-long where a service has been down for more seconds than it may; 0 is no limit."""
+    """Raise Refusal window-too-long if a service has been down for more than ``limit`` seconds; 0 is no limit."""
     if limit and elapsed > limit:
         found = f"The service has been down for {elapsed:.1f} s, and may be for {limit:.1f} s."
         raise Refusal("window-too-long", found)

@@ -17,18 +17,18 @@ _SAME = {
     "cassandra": ("cluster_name", "partitioner", "keyspace", "table", "table_id"),
 }
 _WHERE_TOLD = {"postgres": ("table_oid",), "cassandra": ()}
-"""What an earlier release did not write down."""
+"""Keys that an earlier release did not record."""
 
 _BOUND = {
     "postgres": ("system_identifier", "database_oid", "schema", "table"),
     "cassandra": ("cluster_name", "table_id", "keyspace", "table"),
 }
 _PLACE = {"postgres": "schema", "cassandra": "table_id"}
-"""What is None in an identity as long as there is no timestamp table."""
+"""The key of an identity that is None while there is no timestamp table."""
 
 
 def same_kvs(one: dict, other: dict) -> str | None:
-    """Where two identities of a key-value service differ, as words, or None where they are one."""
+    """The difference between two identities of a key-value service, as text; None if they match."""
     kind = one.get("type")
     if kind not in _SAME or other.get("type") != kind:
         return f"type is {other.get('type')}, and was {kind}"
@@ -42,7 +42,7 @@ def same_kvs(one: dict, other: dict) -> str | None:
 
 
 def _other_hosts(before: list, now: list) -> str | None:
-    """A cluster may have a node replaced. Of another one of the same name no node has the same id."""
+    """A cluster may have a node replaced, but another cluster with the same name shares no host id with it."""
     if not before or 2 * len(set(before) & set(now)) > len(before):
         return None
     return f"its nodes are {', '.join(now) or 'none'}, and were {', '.join(before)}"
@@ -62,7 +62,7 @@ def later_identity(before: dict, now: dict) -> None:
 
 
 def bound_of(identity: dict) -> str | None:
-    """What tells one bound from any other, or None where there is no timestamp table."""
+    """A unique identifier of the bound, or None if there is no timestamp table."""
     kind = identity.get("type")
     if kind not in _PLACE or identity.get(_PLACE[kind]) is None:
         return None

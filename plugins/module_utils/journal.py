@@ -2,8 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The journal of a run: a line of JSON before and after every effect, and one for every look at store and TimeLock,
-added as it happens and never changed."""
+"""The append-only journal of a run.
+
+A line of JSON is written before and after every effect, and at every look at a store or at TimeLock.
+"""
 
 from __future__ import annotations
 
@@ -30,7 +32,7 @@ EFFECTS = {
     "timestamp_restore": "restore",
     "node_online": "start",
 }
-"""Every module that a playbook changes anything with outside the controller, and what that is called in a journal."""
+"""The journal's name for each module that playbooks use to change something outside the controller."""
 
 LOOKS = {
     "fleet_plan": "plan",
@@ -38,7 +40,7 @@ LOOKS = {
     "kvs_sessions_info": "sessions",
     "timelock_info": "timelock",
 }
-"""Every module that looks at a store or at TimeLock in a handover, and what that is called in a journal."""
+"""The journal's name for each module that looks at a store or at TimeLock in a handover."""
 
 BEGUN = "begun"
 SEEN = "seen"
@@ -46,7 +48,7 @@ CHANGED = "changed"
 UNCHANGED = "unchanged"
 REFUSED = "refused"
 UNKNOWN = "unknown"
-"""The ends of an effect. Unknown: no answer, or one without a code, which may have come after anything."""
+"""The outcomes of an effect. UNKNOWN is no answer, or a failure without a code, so anything may have happened."""
 
 _TOLD = (
     "code", "found", "before", "after", "epoch", "holder", "fresh_timestamp", "started", "ended", "accepted_unproven",
@@ -64,7 +66,7 @@ _SHORT = ("time", "step", "node", "effect", "came", "code")
 
 
 def entry(effect: str, who: dict, result: dict | None = None) -> dict:
-    """A line on ``effect`` of the run, service, node and step in ``who``: begun, or ended with a ``result``."""
+    """A journal line for the start of ``effect``, or for its ``result``. ``who`` has run, service, node and step."""
     line = {**_line(who), "effect": effect, "came": BEGUN if result is None else _end(result)}
     if result is None:
         return line
@@ -78,7 +80,7 @@ def entry(effect: str, who: dict, result: dict | None = None) -> dict:
 
 
 def look_entry(look: str, who: dict, result: dict, seconds: float) -> dict:
-    """A line on a ``look`` that took so many ``seconds``: what it saw, or why it saw nothing."""
+    """A journal line for a ``look`` that took ``seconds``: what it saw, or why it failed."""
     seen = (result.get("services") or {}).get(who["service"]) or {} if look == LOOKS["fleet_plan"] else result
     came = SEEN if _end(result) in (CHANGED, UNCHANGED) else _end(result)
     told = {key: seen[key] for key in _TOLD_OF_A_LOOK if seen.get(key) is not None}
@@ -88,8 +90,10 @@ def look_entry(look: str, who: dict, result: dict, seconds: float) -> dict:
 
 
 def with_plan(line: dict, plan: dict, settings: dict) -> dict:
-    """``line``, on the look that made a service's ``plan``, with all that a report wants besides the journal: of a run
-    that is killed nobody else has it. ``settings`` as in ``handover_report``."""
+    """The journal ``line`` of a service's planning, with the ``plan`` and ``settings`` that a report needs.
+
+    A killed run leaves them nowhere else. ``settings`` are as in ``handover_report``.
+    """
     return {**line, "plan": {key: value for key, value in plan.items() if key not in _NOT_TOLD_OF_A_PLAN}, **settings}
 
 
@@ -127,8 +131,9 @@ def _pids(seen: dict) -> list:
 
 
 def append(path: str, line: dict) -> None:
-    """Add ``line`` to the journal with the time, in one piece, behind all that is there, and so that what is of an
-    effect outlives a crash of the machine. Raises OSError.
+    """Append ``line`` with the time to the journal in one write. Raises OSError.
+
+    An effect's line is synced, so that it survives a crash of the machine.
     """
     path = _as_an_option(path)
     os.makedirs(os.path.dirname(path), mode=0o700, exist_ok=True)
@@ -144,14 +149,16 @@ def append(path: str, line: dict) -> None:
 
 
 def _as_an_option(path: str) -> str:
-    """``path`` with ~ and $HOME read as Ansible reads the report's folder, which is the journal's."""
+    """``path`` with ~ and $HOME expanded, as Ansible does for the report's folder, which holds the journal."""
     return os.path.expanduser(os.path.expandvars(path))
 
 
 @contextlib.contextmanager
 def _in_turn(descriptor: int) -> Iterator[None]:
-    """Alone, so that lines stand in the order of their times; out of turn where a suspended writer does not let go, or
-    the file system has no locks."""
+    """Lock the journal, so that lines are in time order.
+
+    The block runs unlocked if a suspended writer keeps the lock, or the file system has no locks.
+    """
     deadline = time.monotonic() + _TURN_SECONDS
     while True:
         try:
@@ -169,7 +176,7 @@ def _in_turn(descriptor: int) -> Iterator[None]:
 
 
 def read(path: str, service: str | None = None) -> list:
-    """The lines of a journal, none where there is no file; what a crash or a full disk has cut off is left out.
+    """The lines of a journal, except those truncated by a crash or a full disk; empty if there is no file.
 
     With ``service``, lines that do not name it are not parsed: a fleet's journal is long. Raises OSError.
     """
@@ -186,7 +193,7 @@ def read(path: str, service: str | None = None) -> list:
 
 
 def by_service(lines: list) -> dict:
-    """The lines of each service; none for any other name."""
+    """The lines grouped by service. An unknown name gives an empty list."""
     found = defaultdict(list)
     for line in lines:
         found[line["service"]].append(line)
@@ -194,7 +201,7 @@ def by_service(lines: list) -> dict:
 
 
 def short(lines: list, service: str) -> list:
-    """What a run did to ``service``, an item an effect, in their order; BEGUN is one of which no end was written."""
+    """The effects of a run on ``service``, in order, one item each. An effect with no recorded end stays BEGUN."""
     effects: list = []
     for line in lines:
         if line["service"] != service or "effect" not in line:

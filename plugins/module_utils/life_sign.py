@@ -2,8 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A file that is locked for as long as any process of a run lives. A container that sees the file can tell by it that
-the run of another container is gone.
+"""A file that is locked while any process of a run lives.
+
+Another container that sees the file can tell from the lock whether the run has ended.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ from multiprocessing import parent_process
 
 
 class Keeper:
-    """Keeps files locked until the process that has made it, and all that are forked from it, have ended.
+    """Keeps files locked until the process that created the keeper, and all its forks, have ended.
 
     Only a worker of Ansible knows the folder, and it ends with its task. So it sends the open file into a socket that
     all processes of the run have inherited, and that nobody reads. The kernel closes the file with that socket.
@@ -29,7 +30,7 @@ class Keeper:
         self._ends = None if parent_process() else [end.detach() for end in socket.socketpair()]
 
     def sign(self, path: str) -> dict | None:
-        """What a holder says of the locked file ``path``, whose name no other run uses; None where there is none."""
+        """Lock ``path``, which no other run uses, and return the life sign for a holder; None if that is impossible."""
         if self._ends is None:
             return None
         path = os.path.abspath(os.path.expanduser(os.path.expandvars(path)))
@@ -43,7 +44,7 @@ class Keeper:
 
 
 def _lock(path: str, keeper: socket.socket) -> None:
-    """The file gets its name when it is locked and kept, so that a service beside this one may rely on it."""
+    """The file gets its name only after it is locked and kept, so that a concurrent service can rely on it."""
     with tempfile.NamedTemporaryFile(dir=os.path.dirname(path), prefix=".") as file:
         fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
         rights = (socket.SOL_SOCKET, socket.SCM_RIGHTS, array("i", [file.fileno()]))
@@ -57,7 +58,7 @@ def _identity(status: os.stat_result) -> str:
 
 
 def has_ceased(sign: object) -> bool:
-    """Whether the very file of ``sign`` is here, and not locked. Only the kernel that has locked it knows for sure."""
+    """Whether the same file as in ``sign`` is here and unlocked. Only the kernel that locked it knows for sure."""
     if not isinstance(sign, dict):
         return False
     try:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""From the files and probes of a node to what the plan weighs."""
+"""Turns the files and probes of a node into input for the plan."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def text_of(content_b64: str | None, name: str = "The file") -> str | None:
 
 
 class NodeConfig:
-    """The client configuration of a node, as a result of ``node_info`` holds it; a held node's is the kept one."""
+    """A node's client configuration, from a result of ``node_info``. For a held node it is the kept file."""
 
     def __init__(self, probe: dict, options: dict, rendered: str | None = None):
         """``options``: config_root, runtime_config_root, kvs_overrides, harmless_keys, atlasdb_version; timelock and
@@ -77,7 +77,7 @@ class NodeConfig:
                 raise Refusal("config-not-writable", f"{found['path']}: {found['writable']['detail']}.")
 
     def read(self, planned: Transformed | None = None) -> ClientConfig:
-        """What the configuration says, or what it would say as it is ``planned``."""
+        """The parsed configuration: the current one, or the ``planned`` one if given."""
         return read_config(
             planned.install_text if planned else self.install,
             planned.runtime_text if planned else self.runtime,
@@ -92,22 +92,24 @@ class NodeConfig:
         return {"root": self._options["config_root"], "runtime_root": self._options["runtime_config_root"]}
 
     def _word_of_operator(self) -> dict:
-        """What the operator says of the store that the files do not."""
+        """The operator's settings for the store, which supplement the files."""
         return {
             "overrides": self._options["kvs_overrides"] or {},
             "harmless_keys": self._options.get("harmless_keys") or (),
         }
 
     def digest(self) -> str:
-        """What tells the content of the files, and of what a template gives, from any other, in hexadecimal."""
+        """A hexadecimal hash of the files' content and of the rendered template, if any."""
         texts = (self.install, self.runtime, *([self._rendered] if self._rendered is not None else []))
         return hashlib.sha256(repr(texts).encode("utf-8")).hexdigest()
 
     def transformed(
         self, embedded: bool = False, namespace: str | None = None, new_list: bool = False
     ) -> Transformed:
-        """The configuration for TimeLock, the one for ``embedded`` timestamps again, or for another ``namespace``; with
-        ``new_list`` the one that is there, with the servers that are wanted."""
+        """The configuration rewritten for TimeLock, for ``embedded`` timestamps, or for another ``namespace``.
+
+        With ``new_list`` only the list of servers changes.
+        """
         said = self._word_of_operator()
         if new_list:
             servers = self._options["timelock"]["servers"]
@@ -141,7 +143,7 @@ def _unreadable(paths: list, uid: int) -> dict:
 
 
 _CONTENT = ("files", "kept_content_b64", "embedded")
-"""What of a node's module has the files' text, which no plan needs."""
+"""The keys of a node module's result that hold the files' text, which no plan needs."""
 
 
 def describe(probe: dict, options: dict, rendered: str | None = None) -> dict:

@@ -13,7 +13,7 @@ from .refusal import Refusal
 
 
 def attempt(operation, params: dict, check_mode: bool) -> dict:
-    """The result of ``operation(params, check_mode)``; what it refuses becomes a failed result, never a traceback."""
+    """The result of ``operation(params, check_mode)``. A refusal becomes a failed result, never a traceback."""
     try:
         for name in REASONS:
             require_reason(name, params.get(name))

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What an effect depends on, handed to it as an argument: proofs, their age, and whether they are enough.
+"""The proofs that an effect takes as arguments, their age, and whether they are enough.
 
 A proof is a dictionary, so that it can travel as an Ansible variable. All have ``kind``, ``service``, ``run_id``,
 ``epoch`` and ``taken`` (a stamp of the controller); ``hold``, ``process``, ``kvs_sockets``,
@@ -20,14 +20,14 @@ from .identity import later_identity
 from .refusal import Refusal
 
 REASONS = ("accept_unproven", "accept_identity")
-"""The options that want one."""
+"""The options whose value must be a reason."""
 
 _ANSWERS = ("true", "yes", "on", "y", "t", "1", "false", "no", "off", "n", "f", "0", "none", "null")
-"""What YAML and Ansible read as yes, no or nothing; as text, as -e gives it, it would waive proofs in any case."""
+"""Words that YAML and Ansible read as a boolean or null. Passed as text by -e, even "no" would waive proofs."""
 
 
 def require_reason(variable: str, said: str | None) -> None:
-    """Raise Refusal ``reason-missing`` where ``said``, if anything is, answers yes or no."""
+    """Raise Refusal ``reason-missing`` if ``said`` is a yes or no instead of a reason."""
     if said and said.strip().lower() in _ANSWERS:
         raise Refusal("reason-missing", f"{variable} is {said.strip()}, which is no reason.")
 
@@ -35,13 +35,13 @@ def require_reason(variable: str, said: str | None) -> None:
 NODE_KINDS = ("hold", "process")
 SERVICE_KIND = "sessions"
 UNCONNECTED = "kvs_sockets"
-"""That nobody on a node's host is connected to the key-value service, where that does not tell it itself."""
+"""Proof that nothing on a node's host is connected to the store, for stores that do not report their sessions."""
 
 CONFIGURED = "configured"
-"""That what was staged lies in the place of a node's configuration, and that no older process of it lives."""
+"""Proof that the staged file has replaced a node's configuration, and that no older process of the node runs."""
 
 SERVING = "serving"
-"""That a node serves, by a process that is younger than its configuration."""
+"""Proof that a node serves, with a process that is younger than its configuration."""
 
 
 @dataclass(frozen=True)
@@ -58,7 +58,7 @@ def _boot_clock() -> float:
 
 
 def boot_id() -> str:
-    """What distinguishes one boot of this machine from the next; empty where the system does not say."""
+    """The id of this machine's current boot; empty if the system has none."""
     try:
         with open("/proc/sys/kernel/random/boot_id", encoding="ascii") as source:
             return source.read().strip()
@@ -72,12 +72,12 @@ def stamp_now() -> dict:
 
 
 def later_stamp(stamp: dict, seconds: float) -> dict:
-    """``stamp`` moved ``seconds`` on: what began then had by its own clock taken so long when it looked."""
+    """``stamp`` plus the ``seconds`` that a task begun at ``stamp`` took until its look, by the task's own clock."""
     return {**stamp, "wall": stamp["wall"] + seconds, "boot": stamp["boot"] + seconds}
 
 
 def since(stamp: dict) -> float | None:
-    """Seconds since ``stamp``, by the clock that cannot be set; None where the machine started anew since."""
+    """Seconds since ``stamp`` on the boot clock; None if the machine has rebooted since."""
     seconds = _boot_clock() - stamp["boot"]
     return None if stamp["boot_id"] != boot_id() or seconds < 0 else seconds
 
@@ -91,9 +91,9 @@ def age(taken: dict) -> float:
 
 
 def guard_of(proofs: list) -> Guard | None:
-    """The lock under which ``proofs`` were all taken, or None where there is none of them.
+    """The lock under which all ``proofs`` were taken; None without proofs.
 
-    Raises Refusal: ``operator-lock-lost`` where several runs took them, ``proof-missing`` where one names none.
+    Raises Refusal: ``operator-lock-lost`` if several runs took them, ``proof-missing`` if a proof names no run.
     """
     guards = set()
     for proof in proofs:

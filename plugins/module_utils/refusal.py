@@ -13,7 +13,7 @@ from .printable import printable
 
 @dataclass(frozen=True)
 class Code:
-    """When a mistake can be noticed (plan, prepare, window, after, status, any), and what its user does next."""
+    """The phase in which a mistake shows (plan, prepare, window, after, status, any), and the advice for the user."""
 
     when: str
     do: str
@@ -351,7 +351,7 @@ class Refusal(Exception):
     """Something that the collection will not do.
 
     ``code`` is a key of CODES, ``found`` a sentence that says what was found with its values and without any secret,
-    ``do`` a sentence that says what to do next (default: the code's own). Whatever is in them can be printed.
+    ``do`` a sentence that says what to do next (default: the code's own). Unprintable characters are escaped.
     """
 
     def __init__(self, code: str, found: str, do: str | None = None):

@@ -4,7 +4,7 @@
 
 """Who holds a service's lock: the process of a run on a controller, and whether it is gone.
 
-A host's name tells nothing: containers and copies of one image share it. The boot and the process namespace do.
+Containers and copies of one image share a host name, so the boot id and the PID namespace identify the machine.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from .refusal import Refusal
 
 
 def user_name() -> str:
-    """The user's name, or the number of one who has none, as in a container that is run as any user."""
+    """The user's name, or the uid if it has no name, as in a container run with an arbitrary uid."""
     try:
         return getpass.getuser()
     except (KeyError, OSError):
@@ -30,7 +30,7 @@ def user_name() -> str:
 
 
 YOUNG_SECONDS = 3600.0
-"""Longer than a service is held by a run that goes well."""
+"""A successful run holds a service for less than this time."""
 
 _SINCE = "%Y-%m-%dT%H:%M:%SZ"
 
@@ -47,7 +47,7 @@ def _start_of(pid: int) -> str | None:
 
 
 def _pid_namespace() -> str | None:
-    """In which namespace a process id of this process counts; None where the system does not say."""
+    """The PID namespace of this process; None if the system does not report it."""
     try:
         return os.readlink("/proc/self/ns/pid")
     except OSError:
@@ -55,7 +55,7 @@ def _pid_namespace() -> str | None:
 
 
 def holder_of(run_id: str, pid: int) -> dict:
-    """The run ``run_id``, whose controller process is ``pid`` of this machine, as the record keeps it."""
+    """The record's holder entry for the run ``run_id``, whose controller process is ``pid`` on this machine."""
     return {
         "run_id": run_id,
         "user": user_name(),
@@ -69,9 +69,9 @@ def holder_of(run_id: str, pid: int) -> dict:
 
 
 def holder_of_worker(run_id: str) -> dict:
-    """The run ``run_id`` that this process, forked by its controller, is a worker of.
+    """The holder entry for the run ``run_id``, whose controller process has forked this worker.
 
-    Raises Refusal ``operator-lock-lost`` where the controller has ended: whoever is the parent now is none of the run.
+    Raises Refusal ``operator-lock-lost`` if the controller has ended: the new parent process is not part of the run.
     """
     forked_by = parent_process()
     run = forked_by.pid if forked_by else os.getpid()

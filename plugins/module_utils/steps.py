@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps of a handover: what each is called, who takes part in it, and their order on every way that a service goes.
+"""The steps of a handover: their titles, the nodes that take part, and their order on each way.
 
-The role takes them from here, as do the report, what a run says of where it is, and the numbers of the steps.
+The role, the report, the progress output and the step numbers all use these definitions.
 """
 
 from __future__ import annotations
@@ -17,9 +17,9 @@ from .planning.facts import MIGRATE, RENAME, REVERSE
 class Step(NamedTuple):
     title: str
     short: str
-    """Where there is little room."""
+    """The title for narrow spaces."""
     by_all: bool = True
-    """Whether each node of a service has a part in it, or its coordinator alone."""
+    """Whether all nodes of a service take part in the step, and not only its coordinator."""
 
 
 _STOP = Step("Hold, stop, prove offline", "Hold and stop")
@@ -45,12 +45,12 @@ STEPS = {
     "rename_read_back": Step("Read back", "Read back"),
     "rename_report": Step("Report", "Report", by_all=False),
 }
-"""By the name of the task file."""
+"""The steps by the name of their task file."""
 
 STOPS = ("stop", "quiet_stop")
 
 PUT_BACK = "put_back"
-"""Here the services are put back, or left held, in which a step has failed by then."""
+"""The point at which services with a failed step are put back, or left held."""
 
 SHORT = {**{name: step.short for name, step in STEPS.items()}, PUT_BACK: "Put back"}
 
@@ -80,12 +80,12 @@ WINDOW = ("read", "fast_forward", "invalidate", PUT_BACK, "read_back", "restart_
 
 
 def steps_of(way: str) -> list:
-    """The steps by which a service goes that way."""
+    """The steps of ``way``, without PUT_BACK."""
     return [step for step in WAYS[way] if step != PUT_BACK]
 
 
 def way_of(todo: str, reached: list) -> str:
-    """The way that a service went with which its plan had this ``todo``, and which came to the steps ``reached``."""
+    """The way that a service took, from its plan's ``todo`` and the steps that it ``reached``."""
     if todo in (REVERSE, RENAME):
         return todo
     return AUTOMATED if "own_migration" in reached else MIGRATE
@@ -100,7 +100,7 @@ def title(step: str, way: str = MIGRATE) -> str:
 
 
 def for_role(way: str) -> dict:
-    """The ``files`` that the role takes one after the other, which steps are ``by_all`` nodes, and their ``titles``."""
+    """The role's task ``files`` in order, the steps done ``by_all`` nodes, and the steps' ``titles``."""
     files = ["retreat" if step == PUT_BACK else step for step in WAYS[way]]
     if way == MIGRATE:
         first = files.index(WINDOW[0])

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The way from this process to key-value services and to TimeLock: straight, or by way of a host that reaches them."""
+"""The route from this process to key-value services and TimeLock: direct, or through a host that reaches them."""
 
 from __future__ import annotations
 
@@ -14,21 +14,21 @@ from .refusal import Refusal
 
 
 class Way:
-    """Straight: everything is where it says that it is."""
+    """The direct route, which uses every address as given."""
 
     is_straight = True
-    """Whether a server sees a connection come from the port that it has here."""
+    """Whether a server sees the same source port for a connection as this process does."""
 
     def end_of(self, host: str, port: int) -> tuple[str, int]:
         """Where to connect to, in order to reach ``port`` of ``host``."""
         return host, port
 
     def addresses_of(self, host: str) -> list[str]:
-        """Every address of ``host``, a name or an address; none where nobody there knows it."""
+        """The addresses of ``host`` (a name or an address) on this route; empty if it does not resolve."""
         return addresses.addresses_of(host)
 
     def hindrance(self, host: str, port: int) -> tuple[str, str] | None:
-        """What is known to be in the way to ``port`` of ``host``, and what to do about it, each as sentences."""
+        """A known obstacle on the route to ``port`` of ``host``, and advice for it, both as sentences."""
         return None
 
 
@@ -52,7 +52,7 @@ def taking(way: Way) -> Iterator[None]:
 
 
 def explained(refusal: Refusal, places: list[tuple[str, int]]) -> Refusal:
-    """The ``refusal`` of a connection to ``places``, with what is in the way to the first that has anything there."""
+    """The ``refusal`` of a connection to ``places``, extended by the first known obstacle on the route to them."""
     for host, port in places:
         found = _taken.hindrance(host, port)
         if found:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Read the client configuration of a node, and look at what else the plan asks of it."""
+"""Read the client configuration of a node, and the other facts that the plan needs about the node."""
 
 from __future__ import annotations
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a service's coordinator does in several steps of a handover: ask, prove, and write down."""
+"""The coordinator's operations that several steps of a handover share: ask, prove, and record."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from typing import Any, Protocol
 class Do(Protocol):
     """Runs an operation of the collection as its module would, and returns its result. A failed one ends the step.
 
-    ``of_step``: the step that it belongs to where that is another one. ``may_fail``: the result says so instead.
+    ``of_step`` names the operation's step, if that is not the current one. With ``may_fail`` a failure is returned.
     """
 
     def __call__(self, module: str, of_step: str | None = None, may_fail: bool = False, **arguments: Any) -> dict: ...
@@ -32,7 +32,7 @@ def prove_gone(do: Do, given: dict, of_step: str | None = None) -> list:
 
 
 def prove_alone(do: Do, given: dict, of_step: str | None = None) -> list:
-    """The proof that nobody else has a session at the store, if any. Refuses while somebody has."""
+    """The proof, if available, that no other client has a session at the store. Refuses if one has."""
     known = given["known"]
     sessions = do(
         "kvs_sessions_info", of_step, kvs=known["kvs"], ignore_sessions=known["ignore_sessions"],
@@ -44,14 +44,14 @@ def prove_alone(do: Do, given: dict, of_step: str | None = None) -> list:
 
 
 def ask_timelock(do: Do, known: dict, namespace: str | None = None, **more: Any) -> dict:
-    """TimeLock with a fresh timestamp of the service's ``namespace``."""
+    """The result of timelock_info, with a fresh timestamp of the service's ``namespace``."""
     return do(
         "timelock_info", namespace=namespace or known["namespace"], fresh_timestamp=True, **more, **known["timelock"]
     )  # fmt: skip
 
 
 def await_store(do: Do, known: dict, come: Callable[[dict], bool]) -> dict:
-    """The store once that has ``come``; as it still is where a started client has not brought it about in time."""
+    """Poll the store until ``come`` is true of it. Returns its state, even if the started client was too slow."""
     for _second in range(15):
         store = do("timestamp_info", kvs=known["kvs"])
         if come(store):
@@ -61,12 +61,12 @@ def await_store(do: Do, known: dict, come: Callable[[dict], bool]) -> dict:
 
 
 def write_down(do: Do, known: dict, state: str = "noted", **more: Any) -> dict:
-    """The service's record, with what is to change in it."""
+    """Update the service's record, and return it."""
     return do("handover_record", kvs=known["kvs"], state=state, **of_run(known), **more)
 
 
 def of_run(known: dict) -> dict:
-    """What names the run and its lock, to whatever wants to know whose an effect or a proof is."""
+    """The arguments that attribute an effect or a proof to this run and its lock."""
     return {key: known[key] for key in ("service", "run_id", "epoch")}
 
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""How a service was left whose step failed, in words: which way it went, and what each of its nodes is."""
+"""Describes a service after a failed step: which way it went, and the state of each node."""
 
 from __future__ import annotations
 
@@ -25,17 +25,17 @@ _WORDS = {
     "half_renamed": "nodes may have the new namespace: they stay as they are. Run rename_namespace.yml again to finish",
     "unknown": "nobody knows what the store holds: the nodes stay held. Run {0} again when it answers",
 }
-"""By way; ``{0}`` is the playbook that the run is of."""
+"""The message for each way; ``{0}`` is the run's playbook."""
 
 
 _NEXT = "Start those that are not held as usual. Then run {0} again, which starts the others"
 
 _LOST = {"after_start": "it was lost to the run in atlasdb_before_stop_tasks"}
-"""Of a node that Ansible has dropped, which it does in no task before the stop but those."""
+"""The result for a node that Ansible has dropped. Before the stop, that happens only in atlasdb_before_stop_tasks."""
 
 
 def left(params: dict) -> dict:
-    """How a service was left that is not migrated, in words; see handover_check."""
+    """The state in which a failed service was left, as text; see handover_check."""
     way, nodes = params["way"], params["nodes"]
     if way == "untouched":
         return {"way": way, "as_it_was": True, "words": _WORDS[way]}
@@ -57,25 +57,23 @@ def left(params: dict) -> dict:
 
 
 def _not_put_back(result: dict, stop: dict) -> str | None:
-    """Why a node is not as it was, by the ``result`` of putting it back and that of its ``stop``; None where it is."""
+    """Why a node was not put back, from the ``result`` of that attempt and from its ``stop``; None if it was."""
     if result.get("failed") or result.get("unreachable"):
         why = (result.get("found") or result.get("msg", "no reason given")).rstrip(".")
-        # It is held, and goes down later.
+        # A node that still runs is held, and goes down later.
         return f"{why}. {result['do'].rstrip('.')}" if result.get("code") == "node-still-running" else why
     left_out = result.get("skipped") and stop and not stop.get("skipped")
     return "the file that it had is not for TimeLock, so that it stays held" if left_out else None
 
 
 def hook_undone(node: str, result: dict) -> str | None:
-    """``node``, and why what the service wants done after its start was not, by the ``result`` of that start; None
-    where it was, or nothing is."""
+    """``node`` and why its after-start tasks failed, from its start's ``result``; None if they passed or none exist."""
     why = result.get("after_start")
     return f"{node}: {why.rstrip('.')}" if why else None
 
 
 def _state(stop: dict, configured: dict, start: dict) -> str:
-    """What a node is, by what came of stopping it, of configuring it before its start, and of starting it, each empty
-    where nobody tried."""
+    """A node's state, from the results of its stop, configuration and start. A result is empty if not attempted."""
     for result, what in ((start, "start"), (configured, "configuration"), (stop, "stop")):
         if result.get("unreachable"):
             return f"did not answer at its {what}"

@@ -45,7 +45,7 @@ def fence_look(store: Store, kvs: dict, old: str | None, new: dict | None) -> di
     if state and new:
         look["untried"] = None if state.shut_out else store.untried(old)
         login = {"user": new["username"], "service_user": new["username"], "password": new["password"]}
-        login["search_path"] = kvs.get("search_path") or None  # Of this login it is known.
+        login["search_path"] = kvs.get("search_path") or None  # This login's search path is known.
         look["trial"] = _trial({**kvs, **login}, old, kvs["user"])
     return look
 
@@ -64,9 +64,10 @@ _MOST_STEPS = 1000
 
 
 def punch_look(store: Store, nodes: Iterable[Node], hours: int) -> dict:
-    """What was written down in ``store`` until now; see planning.wall_clock_checks. Writes nothing.
+    """The punches in ``store`` up to now; see planning.wall_clock_checks. Writes nothing.
 
-    With ``hours`` that is looked at for each minute since then, or a thousand times; else for a few times of a year.
+    With ``hours``, that period is sampled once a minute, in at most a thousand steps. Otherwise a few times in the last
+    year are sampled.
     """
     now = int(time.time() * 1000)
     clocks = {node.name: int(node.probe["clock"] * 1000) for node in nodes if node.running and "clock" in node.probe}
@@ -149,7 +150,7 @@ def fleet_plan(params: dict, check_mode: bool) -> dict:
 
 
 def _located(nodes: list) -> list:
-    """``nodes``, with the ``addresses`` by which the inventory knows those whose connections nobody has seen."""
+    """``nodes``, with the inventory's ``addresses`` added for each node that has no observed connection."""
     unseen = [node for node in nodes if not Node.of(node).process.sockets]
     with ThreadPoolExecutor(NAMES_AT_ONCE) as pool:
         addresses = pool.map(taken().addresses_of, [node["host"] for node in unseen])
@@ -158,7 +159,7 @@ def _located(nodes: list) -> list:
 
 
 def _look_at_store(named: dict, params: dict) -> dict:
-    """What the store of one service says, as far as it does."""
+    """Everything that can be read from the store of one service."""
     kvs, new = named["kvs"], named["new_login"]
     view: dict = {"trust": trust_in(kvs), "known_clients": named["known_clients"]}
     try:
@@ -176,8 +177,7 @@ def _look_at_store(named: dict, params: dict) -> dict:
 
 
 def _look_at_timelock(params: dict) -> dict:
-    """Which namespaces TimeLock has, and which of its servers are ``silent``, or why it cannot be used; as yet without
-    the ``fresh`` timestamp of any."""
+    """TimeLock's namespaces and ``silent`` servers, or why it cannot be used. ``fresh`` is still empty."""
     nothing: dict = {"refusals": [], "namespaces": [], "fresh": {}}
     try:
         seen = look(open_timelock(params))
@@ -188,13 +188,15 @@ def _look_at_timelock(params: dict) -> dict:
 
 
 def _is_lost(params: dict) -> bool:
-    """Whether an operator says so, which whatever is left of it may belie."""
+    """Whether the operator declares TimeLock lost. Its remaining servers may disprove that."""
     return params["highest_issued"] is not None
 
 
 def _listed(params: dict, timelock: dict) -> list:
-    """The namespaces that can be asked. What makes a TimeLock unfit for a handover, such as a server that is none of
-    it, is no sign that it is lost."""
+    """The namespaces that can be queried.
+
+    A TimeLock that is unfit for a handover, such as one listed with a foreign server, is not necessarily lost.
+    """
     if not _is_lost(params) or not timelock["refusals"] or timelock["refusals"][0].code == "timelock-unreachable":
         return timelock["namespaces"]
     try:
@@ -204,8 +206,10 @@ def _listed(params: dict, timelock: dict) -> list:
 
 
 def _fresh_timestamps(params: dict, stores: dict, listed: list) -> dict:
-    """By namespace, its next timestamp, or the Refusal why there is none. Only of what is there already: TimeLock would
-    make any other."""
+    """The next timestamp of each namespace, or the Refusal of that request.
+
+    Only existing namespaces are queried, since TimeLock would create any other.
+    """
     own = own_namespaces(params["nodes"], stores, params["servers"], params["take_over"], holder_gone)
     wanted = [name for name in own if name in listed]
 

@@ -86,7 +86,7 @@ ARGUMENT_SPEC = {
 
 
 def handover_check(params: dict, check_mode: bool) -> dict:
-    """The judgements ``that``, one after the other; see the module's RETURN. Raises the Refusal that one comes to."""
+    """Run the checks in ``that`` in order; see the module's RETURN. Raises the first Refusal."""
     judges = {
         "planned": _planned,
         "timelock_above": _timelock_above,
@@ -126,14 +126,14 @@ def _planned(params: dict) -> dict:
 
 
 def _number(store: dict, repairing: str | None = None) -> int:
-    """The number of a store in a usable state, or in the one to repair. Raises the Refusal of any other."""
+    """The bound or backup of a store that is usable or being repaired. Raises a Refusal for any other state."""
     if store.get("code") and not (repairing and store["code"] == manual_migration.MISPLACED):
         raise Refusal(store["code"], store["reason"])
     return int(store["bound"] if store["state"] == ACTIVE else store["backup"])
 
 
 def _kept(store: dict, repairing: str | None = None) -> int:
-    """The same of a store that is read back; 0 where a service began on TimeLock, which only a rename comes to."""
+    """Like _number, for a store that is read back; 0 if the service began on TimeLock, as occurs only in a rename."""
     return 0 if never_held(store) else _number(store, repairing)
 
 
@@ -150,7 +150,7 @@ def _timelock_above(params: dict) -> dict:
 
 
 def _nodes(params: dict) -> dict:
-    """Whether a step succeeded on every node; the proofs that it took there."""
+    """Require that a step succeeded on every node, and return the proofs that it took."""
     if len(params["results"]) != len(params["nodes"]):
         raise Refusal("node-lost", f"Only {len(params['results'])} of {len(params['nodes'])} nodes have a result.")
     for node, result in zip(params["nodes"], params["results"]):
@@ -182,9 +182,9 @@ def _uses_bound(params: dict) -> dict:
 
 
 def _in_time(params: dict) -> dict:
-    """Whether a service that can still be put back has been down for less than it may.
+    """Whether a service that can still be put back is within its outage limit.
 
-    One of which a node was started to migrate itself cannot: giving it up would only make its outage longer.
+    A service cannot be put back once a node was started to migrate itself: giving up would only prolong its outage.
     """
     if params["plan"]["store"] == ACTIVE and not params["plan"]["own_begun"]:
         require_in_time(params["elapsed"], params["limit"])
@@ -192,10 +192,10 @@ def _in_time(params: dict) -> dict:
 
 
 def _bound(params: dict) -> dict:
-    """TS, which nothing else known may exceed; as decimal text, and the number above it.
+    """TS and TS + 1 as decimal text. No other known number may exceed TS.
 
-    What nodes have written down that are on TimeLock already TimeLock must exceed, once it was asked. Of the very
-    key-value service that the run wrote its intent into.
+    TimeLock's fresh timestamp, if given, must exceed the punches of nodes that are on TimeLock already. The store must
+    be the one that the run wrote its intent into.
     """
     store, lost = params["store"], params["store"]["state"] == ACTIVE and _was_on_timelock(params["plan"] or {})
     later_identity((store["record"] or {}).get("identity") or {}, store["identity"])
@@ -208,7 +208,7 @@ def _bound(params: dict) -> dict:
 
 
 _MARGIN_SECONDS = 30.0
-"""What is left of a proof's time when it is used at the latest."""
+"""The validity that a proof must have left to count as young."""
 
 
 def _young(params: dict) -> dict:
@@ -220,8 +220,8 @@ def _young(params: dict) -> dict:
 def _handed_over(params: dict) -> dict:
     """The handover with which clients may start: the store is invalidated at TS, and TimeLock above it.
 
-    And the lock is still whose it was when TS was read: the handover is that run's. A store without transactions can
-    apply an invalidation after the lock was lost, and the run that has it now may have found the store active.
+    The lock must still belong to the run that read TS, since the handover is that run's. A store without transactions
+    can apply an invalidation after the lock was lost, and the new holder may have found the store active.
     """
     store, expected = params["store"], params["expected"]
     later_identity(expected["identity"], store["identity"])
@@ -243,9 +243,9 @@ def _handed_over(params: dict) -> dict:
 
 
 def _may_migrate_itself(params: dict) -> dict:
-    """The handover with which a client may start that will invalidate its store itself, which then is as at TS.
+    """The handover that lets a client start and invalidate its store itself. The store must still be at TS.
 
-    Of this nothing more depends on an argument of ours, so that it wants all that an invalidation does.
+    The client's invalidation takes no arguments from us, so this check requires every proof that an invalidation does.
     """
     number, ts = _number(params["store"]), _number(params["expected"])
     if number != ts:
@@ -254,7 +254,7 @@ def _may_migrate_itself(params: dict) -> dict:
 
 
 def _migrated_itself(params: dict) -> dict:
-    """Whether a client that was started has handed over as we would have: nothing of it is taken on trust."""
+    """Verify that a started client has done the handover as the collection would have. Nothing is taken on trust."""
     ts, store = _number(params["expected"]), params["store"]
     reverse_checks.require_answer(store, "state", "kvs-unreachable")
     require_done(store, ts)
@@ -273,7 +273,7 @@ def _lock(store: dict) -> tuple:
 
 
 def _way(params: dict) -> dict:
-    """Where a service goes whose step failed: by what its store says now, not by the step."""
+    """The way of a service after a failed step, chosen by the store's current state and not by the step."""
     store, lock, raised = params["store"], params["lock"], params["raised"]
     if not lock or lock.get("failed") or lock.get("skipped"):
         return {"way": "untouched"}
@@ -296,7 +296,7 @@ def _way(params: dict) -> dict:
 def _may_be_on_timelock(params: dict) -> bool:
     """Whether a node may run on TimeLock: this run has tried to start one, or an earlier one had.
 
-    Their store was invalidated then, and is active again: a failover has lost that, or a copy of before was put there.
+    The store was invalidated then, and is active again: a failover lost the write, or an older copy was restored.
     """
     started = any(start and not start.get("skipped") for start in params["starts"])
     return started or _was_on_timelock(params["plan"] or {})
@@ -319,7 +319,7 @@ def _other_servers(params: dict) -> dict:
 
 
 def _one_cluster(params: dict) -> dict:
-    """Whether a server that a node uses names the leader that gave out a timestamp to whoever has the new list."""
+    """Whether a server that the node uses names the same leader that issued a timestamp through the new list."""
     (node,), used, look = params["nodes"], params["used"], params["later"]
     if not in_common(used, [one["url"] for one in look["nodes"] if one["leader_seen"] == look["leader"]]):
         found = f"None of the servers that {node} uses, {', '.join(used)}, is in the new list and names"

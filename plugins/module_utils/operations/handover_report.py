@@ -32,7 +32,7 @@ RULES = {"required_together": [("plan", "verdict", "playbook")]}
 
 
 _EARLIER = 20
-"""How many reports tell enough of how long a run will take."""
+"""The number of earlier reports used to estimate a run's duration."""
 
 
 def file_of(params: dict, ending: str) -> str:
@@ -43,7 +43,7 @@ def file_of(params: dict, ending: str) -> str:
 def report_of(params: dict, made: str, by: dict) -> dict:
     """The report as a document; ``made`` and ``by`` as in ``document``. Raises OSError.
 
-    The run has ``ended`` now, unless ``params`` say when. Their ``command`` goes on with a service that has failed.
+    ``ended`` defaults to now, unless ``params`` has it. ``command`` in ``params`` resumes a failed service.
     """
     lines = journal.by_service(journal.read(file_of(params, "jsonl")))
     plan = params["plan"]
@@ -61,15 +61,17 @@ _IN_SHORT = ("outcome", "already", "ts", "fresh_before_start", "outage_seconds",
 
 
 def summary(report: dict) -> dict:
-    """What a program is told that keeps no files of the controller: the run, and how each service ended."""
+    """The run and each service's outcome, for a program that does not keep the controller's files."""
     ends = {name: service["end"] for name, service in report["services"].items()}
     services = {name: {key: end[key] for key in _IN_SHORT} for name, end in ends.items()}
     return {**{key: report[key] for key in ("format", "run_id", "made", "by")}, "services": services}
 
 
 def with_earlier(told: dict, before: object) -> dict:
-    """The summary ``told``, and as ``earlier`` how other services ended in the jobs before this one. A workflow hands a
-    job the summary from ``before`` it, and goes on with the new one in its place."""
+    """The summary ``told``, with the outcomes of other services from previous jobs in ``earlier``.
+
+    A workflow passes each job the summary from ``before`` it, and then replaces that with the new one.
+    """
     if not isinstance(before, Mapping) or before.get("format") != told["format"]:
         return told
     ends = {**before.get("earlier", {}), **before.get("services", {})}
@@ -77,7 +79,7 @@ def with_earlier(told: dict, before: object) -> dict:
 
 
 def earlier_reports(directory: str) -> Iterator[dict]:
-    """The newest reports in the folder for all runs, the newest last; one that cannot be read is none."""
+    """The newest reports in the folder for all runs, oldest first. Unreadable reports are skipped."""
     folder = os.path.expanduser(os.path.expandvars(directory))
     for path in sorted(glob.glob(os.path.join(glob.escape(folder), "*.json")))[-_EARLIER:]:
         report = None
@@ -88,11 +90,11 @@ def earlier_reports(directory: str) -> Iterator[dict]:
 
 
 def write(path: str, text: str) -> None:
-    """Write a file for its owner alone, whole or not at all. Raises OSError."""
+    """Write a file atomically, accessible only to its owner. Raises OSError."""
     os.makedirs(os.path.dirname(path), mode=0o700, exist_ok=True)
     descriptor, partial = tempfile.mkstemp(dir=os.path.dirname(path), prefix=".")
     try:
-        # Half a pair of UTF-16, which JSON of others can hold, is no reason to have no report.
+        # A lone UTF-16 surrogate, which external JSON can contain, must not prevent the report.
         with os.fdopen(descriptor, "w", encoding="utf-8", errors="backslashreplace") as file:
             file.write(text)
             file.flush()

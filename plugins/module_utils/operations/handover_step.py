@@ -17,7 +17,7 @@ from .kvs_sessions_info import HOST_LOOKS
 class Step(NamedTuple):
     take: Callable[[Do, dict, dict], None]
     effect: str | None = None
-    """The module with which the step changes something. It can use no other one that does."""
+    """The only module that the step may use to change something."""
 
 
 STEPS = {

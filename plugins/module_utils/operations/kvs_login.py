@@ -50,7 +50,7 @@ def kvs_login(params: dict, check_mode: bool) -> dict:
 
 
 def _require_gone(params: dict, guard: Guard) -> None:
-    """A login that nodes still work with is not taken from them."""
+    """A login is not disabled while nodes still use it."""
     if guard_of(params["node_proofs"]) not in (None, guard):
         raise Refusal("operator-lock-lost", "The proofs that the nodes are gone are of another run.")
     for kind in NODE_KINDS:
@@ -58,7 +58,7 @@ def _require_gone(params: dict, guard: Guard) -> None:
 
 
 def _foreseen(store: Store, login: str, before: bool, enabled: bool, guard: Guard) -> LoginChange:
-    """What would become of it."""
+    """The change that would be made to the login, for check mode."""
     require_guard(store.record(), guard)
     ends = store.ends_sessions and not enabled
     ended = [session for session in store.sessions([]) if session["user"] == login] if ends else []

@@ -41,7 +41,7 @@ ARGUMENT_SPEC = {
 
 
 def kvs_sessions_info(params: dict, check_mode: bool) -> dict:
-    """The sessions of others, and, where there is none, the proof of it; see the module's RETURN.
+    """Other clients' sessions, or the proof that there are none; see the module's RETURN.
 
     Raises Refusal kvs-session-open or proof-missing where ``refuse`` asks for that.
     """
@@ -55,7 +55,7 @@ def kvs_sessions_info(params: dict, check_mode: bool) -> dict:
             view, sessions = seen["view"], seen["sessions"]
             if view["kind"] != STORE:
                 sessions = strangers(sessions, known)
-            # What a look has shown stays, however often the store is asked again.
+            # A session from a host's look stays, however often the store is asked again.
             waiting = [session for session in sessions if "at" not in session]
             if not waiting or len(waiting) < len(sessions) or time.monotonic() >= deadline:
                 break
@@ -86,7 +86,7 @@ def kvs_sessions_info(params: dict, check_mode: bool) -> dict:
 
 
 def require_nobody(sessions: list, unseen: list, accept_unproven: str | None) -> None:
-    """Raise Refusal unless nobody else has a session at the key-value service, as far as anybody was to look."""
+    """Raise Refusal if another client has a session, or if hosts are ``unseen`` and that was not accepted."""
     if sessions:
         found = f"The key-value service still has sessions of others: {words(sessions)}."
         raise Refusal("kvs-session-open", found)

@@ -23,9 +23,9 @@ def lock(do: Do, given: dict, seen: dict) -> None:
 
 
 def prepare(do: Do, given: dict, seen: dict) -> None:
-    """Write down what is about to happen, and then see that TimeLock serves the namespace.
+    """Record the intent, and then check that TimeLock serves the namespace.
 
-    It makes a namespace as soon as it is asked: one that a run leaves behind is told from another's by its record.
+    TimeLock creates a namespace on the first request, so the record must show that a leftover one is this service's.
     """
     known, plan, taken = given["known"], given["known"]["plan"], given["lock"]
     do("handover_check", that=["one_way"], lock=taken, direction=known["direction"])
@@ -52,7 +52,7 @@ def prepare(do: Do, given: dict, seen: dict) -> None:
 _INTENT = (
     "renamed_from", "identity", "sessions_seen", "repair", "fence", "highest_issued", "highest_proved",
 )  # fmt: skip
-"""What the plan of a service says that its record has as well."""
+"""The keys that are copied from a service's plan into its record."""
 
 
 def read(do: Do, given: dict, seen: dict) -> None:
@@ -79,7 +79,7 @@ def fast_forward(do: Do, given: dict, seen: dict) -> None:
         kvs_identity=ts["store"]["identity"], **of_run(known), **known["timelock"],
     )  # fmt: skip
     seen.update({key: forwarded[key] for key in ("fresh_timestamp", "timelock_proof")})
-    # TS of a rename is no number of the store, which may never have held one.
+    # A rename's TS does not come from the store, which may never have held a number.
     that = ["young"] if plan["todo"] == RENAME else ["bound", "young"]
     judged = do(
         "handover_check", that=that, plan=plan, store=ts["store"], repairing=plan["repairing"],
@@ -95,12 +95,12 @@ def invalidate(do: Do, given: dict, seen: dict) -> None:
     """
     known, plan, forwarded = given["known"], given["known"]["plan"], given["forwarded"]
     prove_offline(do, given, seen)
-    # Of nodes that are on TimeLock already, over a store that has lost its invalidation.
+    # This applies if nodes are on TimeLock already, and the store has lost its invalidation.
     by_hand = known["accept_unproven"] and not known["all_are_down"]
     invalidated = do(
         "timestamp_invalidate", kvs=known["kvs"], expected_bound=given["read"]["ts"],
         repair=plan["repairing"] == "backup", elapsed=down_for(known),
-        # What cannot be put back is not given up.
+        # A service that cannot be put back has no time limit.
         limit=0 if plan["own_begun"] else known["window_limit"],
         nodes=plan["nodes"], offline_proofs=seen["proofs"], timelock_proof=forwarded["timelock_proof"],
         fresh_timestamp=str(forwarded["fresh_timestamp"]) if by_hand else None,
@@ -110,12 +110,12 @@ def invalidate(do: Do, given: dict, seen: dict) -> None:
 
 
 def read_back(do: Do, given: dict, seen: dict) -> None:
-    """Read the store back, and TimeLock. ``handover`` is what a node wants to be started on TimeLock."""
+    """Read back the store and TimeLock. A node needs the resulting ``handover`` to start on TimeLock."""
     seen["handover"] = see_handed_over(do, given, seen)
 
 
 def see_handed_over(do: Do, given: dict, seen: dict) -> dict:
-    """The handover, where the store is invalidated, TimeLock above it, and nobody else has a session."""
+    """The handover, provided that the store is invalidated, TimeLock is above it, and no other client has a session."""
     known = given["known"]
     seen["store"] = store = do("timestamp_info", kvs=known["kvs"])
     fresh = ask_timelock(do, known)
@@ -138,17 +138,17 @@ def restart_first(do: Do, given: dict, seen: dict) -> None:
 
 
 def let_migrate(do: Do, given: dict, seen: dict) -> None:
-    """Write down that a client may invalidate the store itself from now on, where we could. Until here the service can
-    be put back.
+    """Record that a client may now invalidate the store itself, provided that the collection could do so.
 
-    The client pings TimeLock, invalidates its store and fast-forwards, in this order. TimeLock is above TS already, so
-    that no timestamp goes back even where the client does less than that. ``first_handover`` is what its node wants.
+    The service can be put back until this step. The client pings TimeLock, invalidates its store and fast-forwards, in
+    this order. TimeLock is above TS already, so no timestamp goes back even if the client does less. The client's node
+    needs ``first_handover`` to start.
     """
     known, plan, before = given["known"], given["known"]["plan"], given["read"]["store"]
     prove_offline(do, given, seen)
     fresh = ask_timelock(do, known, kvs_identity=before["identity"], **of_run(known))
     seen.update({key: fresh[key] for key in ("fresh_timestamp", "leader")})
-    # The position at which the sessions were looked at lies behind that of TS.
+    # The store is read again, since the sessions were checked at a later position than TS was read at.
     seen["store"] = store = do("timestamp_info", kvs=known["kvs"])
     judged = do(
         "handover_check", that=["in_time", "may_migrate_itself"], plan=plan, elapsed=down_for(known),
@@ -161,7 +161,7 @@ def let_migrate(do: Do, given: dict, seen: dict) -> None:
 
 
 def migrated(do: Do, given: dict, seen: dict) -> None:
-    """Wait until the first node serves on TimeLock, and has invalidated the store; whether it has is judged later."""
+    """Wait until the first node serves on TimeLock and has invalidated the store. The invalidation is checked later."""
     known = given["known"]
     restart_first(do, given, seen)
     seen["store"] = await_store(do, known, lambda store: store["state"] != ACTIVE)
@@ -169,7 +169,7 @@ def migrated(do: Do, given: dict, seen: dict) -> None:
 
 
 def report(do: Do, given: dict, seen: dict) -> None:
-    """Refuse to call it done unless every other node serves as well; write down the end, and give the lock back."""
+    """Require that all other nodes serve too, then record the outcome and release the lock."""
     known, plan, serving = given["known"], given["known"]["plan"], given["serving"]
     do("handover_check", "restart_others", that=["nodes"], nodes=plan["nodes"][1:], results=given["started"])
     renamed = {"outcome": "renamed", "namespace": known["namespace"]}

@@ -14,8 +14,8 @@ from .coordinator import Do, write_down
 def put_back(do: Do, given: dict, seen: dict) -> None:
     """Choose the ``way`` of the service, and which ``nodes`` are put back on it.
 
-    The store says which: an active one back, an invalidated one forward. Where it is on TimeLock already, the service
-    can go on as it did until a node has its new configuration; from then on it is left as it is.
+    In a migration the store decides: back if it is active, forward if it is invalidated. A service already on TimeLock
+    can be put back until a node has its new configuration; after that it is left as it is.
     """
     known, step = given["known"], given["failure"]["step"]
     if known["direction"] == MIGRATE:
@@ -55,8 +55,10 @@ def _raise(do: Do, given: dict) -> dict:
 
 
 def _put_back(given: dict) -> list:
-    """The nodes that get back what they had. Of a service on TimeLock, one that had its old file before the run would
-    start with that on an invalidated store."""
+    """The nodes that get their previous file back.
+
+    For a service on TimeLock, a node that had its embedded file before the run would start on an invalidated store.
+    """
     known, plan = given["known"], given["known"]["plan"]
     if known["direction"] == MIGRATE:
         return known["nodes"]
@@ -89,4 +91,4 @@ _TAKEN_OVER = (
 )
 
 _WRITTEN_DOWN = ("back", "forward")
-"""Ways of which the store has answered, and is what the run takes it for."""
+"""The ways on which the store has answered, and is in the state that the run assumes."""

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The judgements between the steps of a rename, which handover_check gives as well."""
+"""The checks between the steps of a rename, available through handover_check."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from .start_checks import proved
 
 
 def rename_at(params: dict) -> dict:
-    """TS, the last timestamp of the namespace that is left, as decimal text.
+    """TS, the last timestamp of the old namespace, as decimal text.
 
     Raises Refusal ``timelock-behind-backup`` where TimeLock is below what is known to have been given out.
     """
@@ -23,7 +23,7 @@ def rename_at(params: dict) -> dict:
 def renamed(params: dict) -> dict:
     """The handover with which nodes may start on the new namespace: it is above TS, and nobody is on the old one.
 
-    ``earlier`` and ``later`` are timestamps of the old one, of which ``earlier`` is TS; ``store`` was read back.
+    ``earlier`` (which is TS) and ``later`` are timestamps of the old namespace. ``store`` was read back.
     """
     ts = params["earlier"]["fresh_timestamp"]
     given = proved(params, params["plan"]["nodes"], ts)

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The judgements between the steps of the way back, which handover_check gives as well."""
+"""The checks between the steps of the way back, available through handover_check."""
 
 from __future__ import annotations
 
@@ -15,16 +15,16 @@ from ..stores.lock import describe
 
 
 def require_answer(result: dict, key: str, code: str) -> None:
-    """Raise the Refusal of a look that has no ``key`` in its result: its own, or ``code``."""
+    """Raise a Refusal if a look's ``result`` lacks ``key``, with the result's own code or else ``code``."""
     if key not in result:
         found = result.get("found") or result.get("msg") or "No reason given."
         raise Refusal(result.get("code") or code, found, result.get("do"))
 
 
 def one_way(params: dict) -> dict:
-    """Whether no run that went another way, and has not ended, is on record, for one that now has the lock.
+    """With the lock taken, refuse if the record has an unfinished run in another direction.
 
-    The plan has asked that as well; between it and the lock another run may have had the service.
+    The plan checks this too, but another run may have held the service between the plan and the lock.
     """
     document = params["lock"]["document"]
     if document.get("unfinished"):
@@ -39,9 +39,9 @@ _BEFORE_ANY_NODE = ("prepare", "quiet_stop", "rename_read", "fast_forward", "ren
 
 
 def retreat(params: dict) -> dict:
-    """Where a service goes whose way back or rename failed: on as it was while no node was configured.
+    """The way of a service after a failed way back or rename: it is put back if no node was configured yet.
 
-    One that had its old configuration before a run began is none that was configured.
+    A node that had its old configuration before any run began does not count as configured.
     """
     lock, plan = params["lock"], params["plan"]
     if not lock or lock.get("failed") or lock.get("skipped"):
@@ -55,22 +55,25 @@ def retreat(params: dict) -> dict:
 
 
 def _may_be_overtaken(plan: dict, lock: dict) -> bool:
-    """Whether a node may have got its new file after the ``plan`` looked at it: from another run, which had the service
-    before this one took the ``lock``, or by a late command of one that did not end, and had held nodes."""
+    """Whether a node may have got its new file after the ``plan`` looked at it.
+
+    Another run may have held the service before this run took the ``lock``. An unfinished run that held nodes may also
+    have sent a command that arrived late.
+    """
     document = lock.get("document") or {}
     seen = {key: value for key, value in (plan.get("record") or {}).items() if key not in ("epoch", "holder")}
     return seen != document or bool(document.get("unfinished") and "held" in plan["modes"].values())
 
 
 def _direction(params: dict, lock: dict) -> str:
-    """Where the service is left on the way to: another run that did not end may have gone elsewhere."""
+    """The direction in which the service is left. Another unfinished run may have taken a different one."""
     document = lock.get("document") or {}
     began = document.get("direction", MIGRATE) if document.get("unfinished") else MIGRATE
     return params["direction"] if began == MIGRATE else began
 
 
 def reverse_to(params: dict) -> dict:
-    """The bound to restore at least, as decimal text: TimeLock's fresh timestamp and the margin.
+    """The minimum bound to restore, as decimal text: TimeLock's fresh timestamp plus the margin.
 
     Raises Refusal ``reverse-timelock-lost`` where TimeLock is below what is known to have been given out.
     """
@@ -79,7 +82,7 @@ def reverse_to(params: dict) -> dict:
 
 
 def require_above_known(params: dict, code: str) -> int:
-    """The fresh timestamp. Raises Refusal ``code`` where something that is known to have been given out is above."""
+    """The fresh timestamp. Raises Refusal ``code`` unless it is above every timestamp known to be issued."""
     plan, fresh = params["plan"], int(params["fresh_timestamp"])
     witnesses = of_left_namespace(plan["corroboration"], plan["renamed"])
     for source, number in issued(plan["backup"], witnesses, plan["record"]):
@@ -92,9 +95,9 @@ def require_above_known(params: dict, code: str) -> int:
 def given_back(params: dict) -> dict:
     """Whether the bound is live and guarded, and the lock still this run's.
 
-    ``raise_to``: the bound to raise it to where TimeLock is not well below it, by half of the margin at least; else
-    None. Where it was ``raised`` already, that is refused. Under nodes that an earlier run has started it is not
-    raised, since they would not live on; there TimeLock need only be below it.
+    ``raise_to`` is the new bound if TimeLock is not at least half the margin below the current one; else None. If the
+    bound was ``raised`` already, a second raise is refused. The bound is not raised under nodes that an earlier run has
+    started, since they would not survive that; TimeLock then only has to be below it.
     """
     store, expected = params["store"], params["expected"]
     record = store["record"] or {}
@@ -122,7 +125,7 @@ _STOP_FIRST = (
 
 
 def require_use(params: dict) -> None:
-    """Raise the Refusal of a first node that has taken no block above the bound that it was given."""
+    """Raise a Refusal if the first node has taken no block above the bound that it was given."""
     store, expected = params["store"], params["expected"]
     require_answer(store, "bound", "kvs-unreachable")
     if store["bound"] is None or int(store["bound"]) <= int(expected["bound"]):

@@ -4,7 +4,7 @@
 
 """What the coordinator of a service does in the steps of the way back and of a rename, operation by operation.
 
-Both leave a namespace of TimeLock, which cannot be put out of use as a bound can.
+Both leave a TimeLock namespace, which unlike a bound cannot be invalidated.
 """
 
 from __future__ import annotations
@@ -16,10 +16,10 @@ from .migrate_steps import see_handed_over
 
 
 def quiet_stop(do: Do, given: dict, seen: dict) -> None:
-    """Prove that nobody uses the store, nor takes timestamps of TimeLock, from when all nodes are gone.
+    """Prove that no client uses the store or takes timestamps from TimeLock once all nodes are gone.
 
-    How long the namespace has to be quiet is waited for later. A busy client is seen here, where the service can still
-    be put back. ``young``: whether the proofs will still count when the nodes are configured.
+    A later step waits for the full quiet period. A busy client is detected here, while the service can still be put
+    back. ``young`` says whether the proofs will still count when the nodes are configured.
     """
     known = given["known"]
     gone = prove_gone(do, given)
@@ -41,7 +41,7 @@ def _ask_left(do: Do, known: dict, **more: Any) -> dict | None:
 
 
 def _last_of_left(do: Do, given: dict) -> dict | None:
-    """The last timestamp that is taken of it, once it was quiet for long enough: all that it gave out is below."""
+    """The old namespace's last timestamp, taken after the quiet period. All that it issued before are lower."""
     known, quiet = given["known"], given["quiet"]
     last = _ask_left(do, known, quiet_since=quiet["left"], quiet_seconds=known["quiet_wait"])
     if last and known["may_miss_clients"]:
@@ -69,7 +69,7 @@ def reverse_restore(do: Do, given: dict, seen: dict) -> None:
 
 
 def reverse_raise(do: Do, given: dict, seen: dict) -> None:
-    """Read the bound back, and raise it where TimeLock has come near to it, because somebody has used that since.
+    """Read the bound back, and raise it if further use of TimeLock has brought its counter close to the bound.
 
     A bound that an earlier run has opened stays open.
     """
@@ -88,8 +88,11 @@ def reverse_raise(do: Do, given: dict, seen: dict) -> None:
 
 
 def _restore(do: Do, given: dict, nodes: dict, last: dict | None, **more: Any) -> dict:
-    """Make the bound live, or raise it, with the proofs of ``nodes`` that each is ``configured``, and the ``last`` look
-    at TimeLock, None where that is lost."""
+    """Make the bound live, or raise it.
+
+    ``nodes`` has the proofs that each node is ``configured``. ``last`` is the last look at TimeLock, or None if
+    TimeLock is lost.
+    """
     known = given["known"]
     return do(
         "timestamp_restore", kvs=known["kvs"], nodes=known["plan"]["nodes"], node_proofs=nodes["configured"],
@@ -115,7 +118,7 @@ def reverse_start_first(do: Do, given: dict, seen: dict) -> None:
     known, plan = given["known"], given["known"]["plan"]
     first = {"nodes": plan["start_first"], "results": given["started"]}
     seen["proofs"] = do("handover_check", that=["nodes"], **first)["proofs"]
-    # Nodes that an earlier run has started have taken theirs.
+    # Nodes that an earlier run has started have already taken their block of timestamps.
     if not plan["live"]:
         before = given["read_back"]["store"]
         store = await_store(do, known, lambda now: now["bound"] != before["bound"])
@@ -123,10 +126,10 @@ def reverse_start_first(do: Do, given: dict, seen: dict) -> None:
 
 
 def reverse_start_others(do: Do, given: dict, seen: dict) -> None:
-    """Refuse to call it done unless every node serves: the others, or all where none was seen to be ``serving``.
+    """Require that the remaining nodes serve, or all nodes if none was seen ``serving`` before.
 
-    ``young``: whether the proofs of that will still count when the store is opened on the strength of them. Those of
-    the first are old where the last were slow to start.
+    ``young`` says whether these proofs will still count when they are used to open the store. The first nodes' proofs
+    are old if the last nodes were slow to start.
     """
     known, plan, first = given["known"], given["known"]["plan"], given["serving"]
     nodes = plan["nodes"][len(plan["start_first"]) :] if first else plan["nodes"]
@@ -166,13 +169,16 @@ def rename_read(do: Do, given: dict, seen: dict) -> None:
 
 
 def rename_read_back(do: Do, given: dict, seen: dict) -> None:
-    """Read the store and both namespaces. ``handover`` is what a node wants to be started with the new one: that is
-    above TS, and nobody took a timestamp of the old one meanwhile."""
+    """Read the store and both namespaces.
+
+    A node needs the resulting ``handover`` to start on the new namespace. It proves that the new namespace is above TS,
+    and that the old one has issued no timestamp meanwhile.
+    """
     known = given["known"]
     see_handed_over(do, given, seen)
     seen["proofs"] += prove_gone(do, given)
     later = _ask_left(do, known)
-    # The position at which the sessions were looked at lies behind that of the look before.
+    # The store is read again, since the sessions were checked at a later position than the previous read.
     seen["store"] = do("timestamp_info", kvs=known["kvs"])
     judged = do(
         "handover_check", that=["renamed"], plan=known["plan"], store=seen["store"], earlier=given["read"]["left"],

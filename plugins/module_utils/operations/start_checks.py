@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What must be proved before a node may start on TimeLock, or on another namespace there, by no effect on its store."""
+"""The proofs needed to start a node on TimeLock, or on another namespace, when no effect on the store checks them."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ from ..refusal import Refusal
 def proved(params: dict, nodes: list | None, ts: int) -> dict:
     """The handover with which a node may start: ``nodes`` are offline, and the plan's namespace is above ``ts``.
 
-    ``nodes`` is None where the store is invalidated, so that nothing is asked of them. All of it was proved under the
-    lock of ``run_id`` in ``epoch``, for ``store`` as it was read after that.
+    ``nodes`` is None if the store is invalidated, so no node needs a proof. All proofs must be taken under the lock of
+    ``run_id`` in ``epoch``, and ``store`` must be read after them.
 
     Raises Refusal as require_offline and require_timelock do, and ``operator-lock-lost``.
     """

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the steps of a service take as arguments, from the results that earlier tasks have registered on its nodes."""
+"""The arguments of a service's steps, built from the results that earlier tasks have registered on its nodes."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def _plan(settings: Mapping, coordinator: Mapping) -> Mapping:
 
 
 def _session_rules(settings: Mapping, plan: Mapping, seen: Sequence[str]) -> dict:
-    """What a look at the store's sessions can prove, and how long to wait. It has ``seen`` these nodes before."""
+    """What a look at the store's sessions can prove, and how long to wait. ``seen`` are the nodes it showed before."""
     # Nodes that an earlier run has started have sessions again, which stay.
     all_are_down = len(plan["nodes_to_stop"]) == len(plan["nodes"])
     all_were_seen = set(plan["nodes_to_stop"]) <= set(seen)
@@ -65,7 +65,7 @@ def _session_rules(settings: Mapping, plan: Mapping, seen: Sequence[str]) -> dic
 
 
 def node_results(settings: Mapping, nodes: Sequence[Mapping]) -> dict:
-    """What came of each task of the role atlasdb, as lists in the order of the ``nodes``; see the filter's RETURN."""
+    """The results of each task of the role atlasdb, as lists in the order of the ``nodes``; see the filter's RETURN."""
     coordinator = nodes[0]
     plan = _plan(settings, coordinator)
     by_name = dict(zip(settings["nodes"], nodes))

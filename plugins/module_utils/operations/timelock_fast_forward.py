@@ -20,8 +20,8 @@ ARGUMENT_SPEC = {
 def timelock_fast_forward(params: dict, check_mode: bool) -> dict:
     """Fast-forward the namespace where it is not above the timestamp already; see the module's RETURN.
 
-    Raises Refusal as ``bring_above`` does, and ValueError for a timestamp that is not spelt in decimal
-    digits, or for some but not all of what the proof is to name.
+    Raises Refusal as ``bring_above`` does, and ValueError for a timestamp that is not spelt in decimal digits, or if
+    only some of the proof's arguments are given.
     """
     timestamp = parse_number(params["timestamp"], "timestamp")
     given = proved_for(params)

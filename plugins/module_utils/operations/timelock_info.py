@@ -32,12 +32,11 @@ ARGUMENT_SPEC = {
 
 
 def timelock_info(params: dict, check_mode: bool) -> dict:
-    """What the cluster is, and the next timestamp of a namespace where that is wanted; see the module's
-    RETURN.
+    """The cluster's state, and the next timestamp of a namespace if requested; see the module's RETURN.
 
-    Raises Refusal as ``look`` does, and ``timelock-not-quiet``; ValueError where a fresh timestamp is wanted of no
-    namespace, ``quiet_since`` or ``moved_since`` is given without one, or both, and for some but not all of what the
-    proof is to name.
+    Raises Refusal as ``look`` does, and ``timelock-not-quiet``. Raises ValueError for ``fresh_timestamp`` without a
+    namespace, for ``quiet_since`` or ``moved_since`` without ``fresh_timestamp``, for both of them together, and if
+    only some of the proof's arguments are given.
     """
     namespace = params["namespace"]
     if namespace is not None:
@@ -53,7 +52,7 @@ def timelock_info(params: dict, check_mode: bool) -> dict:
     earlier = params["quiet_since"] if fresh else None
     if earlier:
         wait_for_quiet(earlier, params["quiet_seconds"])
-    # Its time for an answer runs from here.
+    # TimeLock's timeout starts here, after the wait.
     timelock, taken = open_timelock(params), stamp_now()
     if fresh and params["moved_since"]:
         found = await_moved(

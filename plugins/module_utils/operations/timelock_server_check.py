@@ -28,7 +28,7 @@ ARGUMENT_SPEC = {
 
 
 def timelock_server_check(params: dict, check_mode: bool) -> dict:
-    """The judgement ``that``; see the module's RETURN. Raises the Refusal that it comes to."""
+    """Run the check ``that``; see the module's RETURN. Raises Refusal if the check fails."""
     that, result = params["that"], {}
     if that == "package":
         gates.package(params["package"], params["checksum"], params["version"])

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What is to be done with the servers of a TimeLock cluster."""
+"""Plan the changes to the servers of a TimeLock cluster."""
 
 from __future__ import annotations
 
@@ -40,9 +40,9 @@ ARGUMENT_SPEC = {
 
 
 def timelock_server_plan(params: dict, check_mode: bool) -> dict:
-    """The plan for all servers at once; see the module's RETURN. Raises the Refusal that it comes to."""
+    """The plan for all servers at once; see the module's RETURN. Raises Refusal if a check fails."""
     for node in params["nodes"]:
-        # What is seen of a cluster on which another run works is no mistake of anybody's.
+        # The lock is checked first: a cluster's state is no mistake while another run works on it.
         holder = (node.get("lock") or {}).get("holder")
         if holder and holder["run_id"] != params["take_over"] and not holder_gone(holder):
             raise OperatorLocked(f"{WHAT} is held by {describe(holder)}.", holder)

@@ -18,11 +18,11 @@ from ..stores.opening import open_store
 ARGUMENT_SPEC = {"kvs": KVS, "written": {"type": "bool", "default": False}, "written_before": {"type": "dict"}}
 
 _AHEAD_SECONDS = 3600
-"""A client's clock may be ahead by so much. What a clock has dated further ahead would hide all that comes later."""
+"""The seconds that a client's clock may be ahead. A punch dated further ahead would hide all later ones."""
 
 
 def timestamp_info(params: dict, check_mode: bool) -> dict:
-    """What the key-value service says of its bound, whatever it is; see the module's RETURN.
+    """The bound of the key-value service, in whatever state; see the module's RETURN.
 
     Raises Refusal ``timelock-not-quiet`` where a client has written since ``written_before``.
     """
@@ -39,7 +39,7 @@ def timestamp_info(params: dict, check_mode: bool) -> dict:
 
 
 def _written(store: Store) -> dict:
-    """What clients have written down last by wall clock, as ``written``; nothing where that cannot be read."""
+    """The clients' latest punch, as ``written``; empty if it cannot be read."""
     try:
         [punch] = store.punches([int((time.time() + _AHEAD_SECONDS) * 1000)])
     except Refusal:
@@ -48,8 +48,8 @@ def _written(store: Store) -> dict:
 
 
 def describe_store(store: Store) -> dict:
-    """What ``store`` says of its bound, in the types of a result. Writes nothing; raises Refusal as the store does."""
-    # First, since a service that runs writes a number there only when its bound is above it.
+    """The state of the bound in ``store``, as a module result. Writes nothing; raises Refusal as the store does."""
+    # The corroboration is read first: a running service writes a number there only after its bound is above it.
     corroboration = store.corroboration()
     state = store.read()
     record, risk = store.record(), store.record_at_risk()

@@ -49,7 +49,7 @@ def timestamp_invalidate(params: dict, check_mode: bool) -> dict:
         number = before.backup if before.state == INVALIDATED else before.bound
         if number != expected:
             if params["timelock_proof"]:
-                # What another store says is no word about clients of this one.
+                # Another store's number says nothing about this store's clients.
                 later_identity(params["timelock_proof"].get("kvs_identity") or {}, store.identity())
             raise another_number(number, expected)
         if before.state == INVALIDATED and not misplaced:
@@ -66,9 +66,9 @@ def timestamp_invalidate(params: dict, check_mode: bool) -> dict:
 
 
 def _given_out(store: Store, params: dict, expected: int) -> int | None:
-    """What TimeLock has just given out, where nodes were on it while the bound was live; else None.
+    """TimeLock's fresh timestamp, if nodes were on TimeLock while the bound was live; else None.
 
-    Either somebody who does this by hand says so, or a node was started to migrate itself, and has not.
+    Either an operator who invalidates by hand declares that, or a node was started to migrate itself and has not.
     """
     if params["fresh_timestamp"]:
         fresh = parse_number(params["fresh_timestamp"], "fresh_timestamp")

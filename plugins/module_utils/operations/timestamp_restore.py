@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Make the bound of a key-value service live again, above everything that was."""
+"""Make the bound of a key-value service live again, above all earlier timestamps."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def timestamp_restore(params: dict, check_mode: bool) -> dict:
         if is_restored(before, at_least, params["guarded"]):
             return change_result(Change(False, before, before), params)
         if params["guarded"]:
-            # Where the store becomes live nothing may lie that could start on TimeLock, not even as what was kept.
+            # When the store becomes live, no node may have a file for TimeLock, not even a kept one.
             proofs, waived = params["node_proofs"], bool(params["accept_unproven"])
             require_each(CONFIGURED, params["nodes"], proofs, params["max_proof_age"], waived)
         # Nobody has used TimeLock while the store is active, so raising its bound asks nothing of TimeLock.

@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The migration that a client does itself at its first start on TimeLock: which clients do, and whether one has.
+"""The automated migration at a client's first start on TimeLock: which clients support it, and whether it happened.
 
-Sources: AtlasDB TimeLockMigrator.java, DbAtlasDbFactory.java (wired in at 0.253.2), AtlasDbFactory.java (what a store
-without one says), CassandraTimestampBackupRunner.java.
+Sources: AtlasDB TimeLockMigrator.java, DbAtlasDbFactory.java (wired in at 0.253.2), AtlasDbFactory.java (the message
+for a store without support), CassandraTimestampBackupRunner.java.
 """
 
 from __future__ import annotations
@@ -20,10 +20,10 @@ from .facts import Course, Service
 MANUAL, AUTOMATED = "manual", "automated"
 RELATIONAL_SINCE = (0, 253, 2)
 BACKUP_TOLD_SINCE = (0, 65, 2)
-"""Before, Cassandra's clients wrote another number into their log than the one that they had kept."""
+"""Older Cassandra clients log a different number than the one that they back up."""
 
 FORWARD_TOLD_SINCE = (0, 318, 0)
-"""Before, no client wrote into its log that it fast-forwards TimeLock."""
+"""Older clients do not log that they fast-forward TimeLock."""
 
 _NOT_DONE = "doesn't yet support automated migration"
 _FORWARDED = "Now fast forwarding the timestamp"
@@ -60,18 +60,18 @@ def require_done(store: dict, ts: int) -> None:
 
 
 def said_since(lines: list, before: list) -> list:
-    """Of the ``lines`` of a log those that were not there ``before``; each comes with its number and a colon, as
-    ``grep -n`` has it, and goes without.
+    """The log ``lines`` that were not there ``before``, stripped of the line number and colon that ``grep -n`` adds.
 
-    A log that was rotated meanwhile has other lines by these numbers, since each tells the time.
+    Every line includes its time, so a rotated log's lines differ from the old lines with the same numbers.
     """
     known = set(before)
     return [line.partition(":")[2] for line in lines if line not in known]
 
 
 def require_told(lines: list, version: str, store: str, ts: int) -> None:
-    """Refuse ``migration-not-done`` unless the client's log ``lines`` say that it has migrated, from ``ts``, as far as
-    a client of ``version`` writes that down.
+    """Refuse ``migration-not-done`` unless the client's log ``lines`` report a migration from ``ts``.
+
+    Only messages that a client of ``version`` logs are required.
     """
     said = [line for line in lines if line.strip()]
     wrong = [line for line in said if _NOT_DONE in line]

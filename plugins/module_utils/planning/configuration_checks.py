@@ -13,7 +13,7 @@ from ..timelock.servers import in_common, in_order
 from .facts import HELD, MIGRATE, TIMELOCK, Course, Node, Record, Service
 
 _OF_ALL = ("namespace", "store", "kvs")
-"""What the nodes of a service have in common, even while some are on TimeLock already and others are held."""
+"""The keys that all nodes of a service share, even while some are on TimeLock already and others are held."""
 
 GIVE_IT_THEIRS = (
     "Do not release it as its file says: the file that is kept may be out of date. Give it the file that the others "
@@ -22,12 +22,12 @@ GIVE_IT_THEIRS = (
 
 
 def disagreement(service: Service, _course: Course) -> list:
-    """Refusals where the nodes' configurations are not of one service."""
+    """Refusals if the nodes' configurations do not describe the same service."""
     return differences(service.read)
 
 
 def differences(nodes: list, but: tuple = ()) -> list:
-    """Refusals for what ``nodes`` differ in, ``but`` in some keys."""
+    """Refusals for the keys in which ``nodes`` differ, except the keys in ``but``."""
     shared = {node.name: node.config["shared"] for node in nodes}
     switched = [node.name for node in nodes if node.own_mode == TIMELOCK]
     others = [name for name in shared if name not in switched]
@@ -67,9 +67,9 @@ def harmless_keys(service: Service, _course: Course) -> list:
 
 
 def leaders_are_nodes(service: Service, course: Course) -> list:
-    """A refusal where a leader block names more nodes than the inventory, while they may run with embedded timestamps.
+    """A refusal if a leader block names more nodes than the inventory, while nodes may run with embedded timestamps.
 
-    The operator may say why that is right.
+    The operator can accept this with a reason.
     """
     if course.todo != MIGRATE or service.record.unfinished or service.state != ACTIVE:
         return []
@@ -93,7 +93,7 @@ def _uncounted_leaders(service: Service) -> list:
 
 
 def other_timelock(service: Service, _course: Course) -> list:
-    """Refusals for nodes on TimeLock by other servers than the inventory names."""
+    """Refusals for nodes whose TimeLock servers differ from the inventory's."""
     refusals, lost = [], service.request.timelock_is_lost
     for node, used, named in lists_of_servers(service):
         if in_order(used) != in_order(named):
@@ -115,14 +115,14 @@ _ASK_THE_LOST_ONE = (
 
 
 def is_on_another_timelock(service: Service) -> bool:
-    """Whether a node has its timestamps from a counter that nobody knows to be the service's."""
+    """Whether a node takes timestamps from a counter that is not known to be the service's."""
     strange = not service.record.unfinished and _on_other_namespace(service.read, service.record)
     elsewhere = any(named and not in_common(used, named) for _node, used, named in lists_of_servers(service))
     return bool(strange) or elsewhere
 
 
 def lists_of_servers(service: Service) -> list:
-    """Each node on TimeLock, a held one by its kept file, with the servers that it uses, and those that it should."""
+    """(node, servers used, servers wanted) for each node on TimeLock. A held node is judged by its kept file."""
     return [
         (
             node,
@@ -135,7 +135,7 @@ def lists_of_servers(service: Service) -> list:
 
 
 def namespace_on_record(service: Service, _course: Course) -> list:
-    """Refusals for nodes with another namespace than the service has, where no run is unfinished."""
+    """Refusals for nodes whose namespace differs from the recorded one, unless a run is unfinished."""
     if service.record.unfinished:
         return []
     return _on_left_namespace(service.read, service.record) + _on_other_namespace(service.read, service.record)
@@ -154,13 +154,13 @@ def is_of_later_run(node: Node, record: Record) -> bool:
 def _judged_by(record: Record, nodes: list) -> list:
     """The nodes whose namespace the ``record`` can judge.
 
-    One that came back with an older copy of its store knows nothing of what a later run has switched in.
+    A record restored from an older copy of the store does not know the files that a later run has switched in.
     """
     return [node for node in nodes if not is_of_later_run(node, record)]
 
 
 def _on_left_namespace(nodes: list, record: Record) -> list:
-    """Refusals for nodes that have the namespace again which a rename has left."""
+    """Refusals for nodes that are back on the namespace from before a rename."""
     left, now = record.get("renamed_from"), record.get("namespace")
     back = [node for node in _judged_by(record, nodes) if left and node.namespace == left != now]
     down = [node.name for node in back if node.mode == HELD and not node.running]
@@ -179,7 +179,7 @@ def _on_left_namespace(nodes: list, record: Record) -> list:
 def _on_other_namespace(nodes: list, record: Record) -> list:
     """Refusals for nodes on TimeLock with a namespace that the ``record`` knows nothing of.
 
-    Its counter says nothing of what the service was given before.
+    That namespace's counter is unrelated to the timestamps that the service got before.
     """
     now, own = record.get("namespace"), (record.get("namespace"), record.get("renamed_from"))
     others = [node for node in _judged_by(record, nodes) if node.mode == TIMELOCK and node.namespace not in own]

@@ -15,15 +15,15 @@ from ..refusal import Refusal
 from .facts import config_of
 
 NO_ENDPOINTS_SINCE = (0, 903, 0)
-"""From here on a service gives its timestamps to nobody else (release notes 0.903.0)."""
+"""From this version on, a service issues no timestamps to other services (release notes 0.903.0)."""
 
 
 def depends(services: dict, servers: list, resolve: Callable) -> list:
-    """Who takes timestamps from whom: ``dependent``, ``server`` as its configuration names it, and the ``provider``,
-    None where no service of the inventory is there.
+    """The timestamp dependencies: each has a ``dependent``, the ``server`` in its configuration, and a ``provider``.
 
-    ``services`` are the nodes by service; ``servers`` TimeLock's, as the inventory names them (URLs): they are nobody's
-    nodes, also where a proxy has them on loopback; ``resolve`` gives the addresses of a host.
+    ``provider`` is None if the server belongs to no service of the inventory. ``services`` has the nodes by service.
+    ``servers`` are TimeLock's URLs from the inventory: they never count as nodes, even behind a proxy on loopback.
+    ``resolve`` gives the addresses of a host.
     """
     found: list = []
     for dependent, nodes in services.items():
@@ -42,11 +42,11 @@ def depends(services: dict, servers: list, resolve: Callable) -> list:
 
 
 def dependents(edges: list, bounds: dict, stores: dict, forward: bool) -> dict:
-    """The refusals, by service, of all that would be left behind, was, or would be torn apart.
+    """Refusals, by service, if a dependent would be or was left behind, or if one service would be split.
 
-    ``bounds`` gives each service what identifies its bound, or None; ``stores`` what was read of its store, as far as
-    it was; ``forward``: whether services are to go to TimeLock. Once it is there, a provider answers its dependents no
-    more; and one that shares its key-value service is no other service at all.
+    ``bounds`` has the identifier of each service's bound, or None. ``stores`` has what could be read of each store.
+    ``forward`` says whether services are to go to TimeLock. A provider on TimeLock no longer answers its dependents. A
+    dependent that shares its provider's key-value service is the same service.
     """
     refusals: dict = {}
     for provider in dict.fromkeys(edge["provider"] for edge in edges if edge["provider"]):
@@ -71,8 +71,10 @@ def dependents(edges: list, bounds: dict, stores: dict, forward: bool) -> dict:
 
 
 def unseen(left_out: list, version: str) -> str | None:
-    """That services which nobody has looked at, ``left_out`` of the play, may take timestamps from a client of this
-    ``version``; None where they cannot."""
+    """A note that services ``left_out`` of the play may take timestamps from a client of this ``version``.
+
+    Returns None if they cannot.
+    """
     if not left_out or parse_version(version) >= NO_ENDPOINTS_SINCE:
         return None
     return (
@@ -94,7 +96,7 @@ def words(edges: list) -> list:
 
 
 def _order(provider: str, others: list, number: int | None) -> str:
-    """What is to be done, and in which order: the data of the dependents carries timestamps of the provider."""
+    """Advice on the order of steps, which matters because the dependents' data carries the provider's timestamps."""
     names = ", ".join(others)
     bound = f"the bound of {provider}" + (f" ({number} now)" if number is not None else "")
     return (
@@ -105,7 +107,7 @@ def _order(provider: str, others: list, number: int | None) -> str:
 
 
 def _order_behind(provider: str, name: str, number: int | None) -> str:
-    """The same, where the provider has gone ahead: it gave out nothing above the bound that was kept."""
+    """Advice on the order of steps if the provider has already moved. It issued nothing above its backup."""
     kept = f"at least the backup of {provider}" + (f" ({number})" if number is not None else "")
     return (
         f"In this order: stop {name}; fast-forward its namespace on TimeLock to {kept} (timelock_fast_forward);"
@@ -119,7 +121,7 @@ def _servers(node: dict) -> set:
 
 
 def _named_as_timelock(node: dict) -> set:
-    """The same of the servers that it takes for TimeLock, which may be another service's nodes."""
+    """Host and port of each server that ``node`` has configured as TimeLock. They may be another service's nodes."""
     return _endpoints((config_of(node).get("timelock") or {}).get("servers") or [])
 
 
@@ -136,7 +138,7 @@ def _endpoints(urls: list) -> set:
 
 
 def _serves(node: dict, host: str, port: int, resolve: Callable) -> bool:
-    """Whether ``node`` is at ``host`` and ``port``. A loopback address may be any node's, by a proxy of its host."""
+    """Whether ``node`` is at ``host`` and ``port``. A loopback address may lead to any node through a local proxy."""
     if port not in ((node["look"] or {}).get("ports") or []):
         return False
     if host in (node["name"], node["host"]):

@@ -18,7 +18,7 @@ STATUS = "status"
 REPORT = "report"
 
 FLEET = ("run_id", "servers", "refused", "refusals", "reasons", "left_out", "depends")
-"""What is said of the fleet, as fleet_plan says it."""
+"""The fleet's keys in a document, taken from the result of fleet_plan."""
 
 SERVICE = (
     "service", "nodes", "coordinator", "namespace", "renamed_from", "renamed", "highest_issued", "highest_proved",
@@ -27,7 +27,7 @@ SERVICE = (
     "version", "migration", "own_begun", "repair", "repairing", "fence", "resuming", "record", "refusals", "drifted",
     "notes", "diffs",
 )  # fmt: skip
-"""What is said of a service, as fleet_plan says it."""
+"""A service's keys in a document, taken from the result of fleet_plan."""
 
 _NUMBERS = ("bound", "backup", "fresh_timestamp")
 _REFUSALS = ("refusals", "drifted")

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""How long services will be down and a run will take, by earlier reports and by measured restarts."""
+"""Estimates of outages and of a run's duration, from earlier reports and measured restarts."""
 
 from __future__ import annotations
 
@@ -31,8 +31,8 @@ def expected(services: dict, batches: dict, reports: Iterable[dict], restarts: M
     """``outage_seconds`` by service, ``run_seconds`` from the first step to the last, and the same in ``lines``.
 
     ``services`` are plans by name, ``batches`` their waves, and ``restarts`` the seconds that their restarts take. A
-    service's own last time counts first, then its restart, then the median of the others. Nothing is expected of
-    services that share an outage.
+    service's own last time counts first, then its restart, then the median of the others. Services that share an outage
+    get no estimate.
     """
     moving = {name: plan for name, plan in services.items() if plan["todo"] in MOVES}
     side_by_side = batches["at_once"] > 1
@@ -51,7 +51,7 @@ def expected(services: dict, batches: dict, reports: Iterable[dict], restarts: M
 
 
 def seconds_of(steps: Iterable[dict]) -> float:
-    """From the first of a report's ``steps`` to the last."""
+    """The seconds from the first of a report's ``steps`` to the last."""
     moments = [datetime.fromisoformat(step[key]) for step in steps for key in ("began", "ended")]
     return (max(moments) - min(moments)).total_seconds()
 
@@ -61,7 +61,7 @@ def in_words(seconds: float) -> str:
 
 
 def _by_restart(plans: dict, restarts: Mapping) -> dict:
-    """One node starts before the others, so a service of several waits twice."""
+    """One node starts before the others, so a service with several nodes waits for two restarts."""
     return {
         name: _Times(restarts[name] + _ADDED.outage, restarts[name] * min(len(plan["nodes"]), 2) + _ADDED.whole)
         for name, plan in plans.items()
@@ -70,7 +70,7 @@ def _by_restart(plans: dict, restarts: Mapping) -> dict:
 
 
 def _earlier(reports: Iterable[dict], outcomes: set) -> dict:
-    """The times of each service that came to one of these ends; ``reports`` in their order."""
+    """The latest times of each service that ended with one of ``outcomes``. ``reports`` are oldest first."""
     ends = ((name, service["end"]) for report in reports for name, service in report["services"].items())
     return {
         name: _Times(round(end["outage_seconds"], 1), seconds_of(end["steps"]))

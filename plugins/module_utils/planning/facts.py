@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What was read of a service, as the checks of the plan take it: made once, and never changed."""
+"""The immutable facts about a service that the plan's checks take as input."""
 
 from __future__ import annotations
 
@@ -29,13 +29,13 @@ NEW_LIST = "new list"
 """Another list of TimeLock's servers, for nodes that stay there. No service moves."""
 
 OF_TIMELOCK = "TimeLock: "
-"""How a note begins that is on TimeLock itself, and on every service."""
+"""The prefix of a note about TimeLock itself, which applies to every service."""
 
 NOTHING = "nothing"
 NEW = "new"
 REFUSED = "refused"
 LEFT_ALONE = "left alone"
-"""What else the plan can say of a service."""
+"""The other values of a service's ``todo`` in the plan."""
 
 MIGRATED = "migrated"
 RENAMED = "renamed"
@@ -44,7 +44,7 @@ REVERSED = "reversed"
 
 
 _START_SECONDS = 120.0
-"""A node that does not serve for longer after its start has more to tell than that it is starting."""
+"""A node that still does not serve this long after its start no longer counts as starting."""
 
 
 @dataclass(frozen=True)
@@ -64,7 +64,7 @@ class Process:
 
     @classmethod
     def of(cls, look: Mapping) -> Process:
-        """From ``process`` of a result of node_info, or from nothing."""
+        """Build from ``process`` in a result of node_info, which may be empty."""
         lists = ("listening", "listening_own", "sockets", "connected", "connected_others", "suspended")
         running, older, anywhere = (bool(look.get(key)) for key in ("running", "older_than_file", "listening_anywhere"))
         return cls(bool(look), running, older, anywhere, *(tuple(look.get(key) or ()) for key in lists))
@@ -74,9 +74,9 @@ class Process:
 class Node:
     """One node of a service.
 
-    ``mode`` says where its timestamps come from by the file that lies there; it is HELD for a hold. ``own_mode`` says
-    it by the node's own file, which is the kept one where it is held. Both are None where no configuration was read.
-    ``look`` is the whole result of client_config_info, empty where there is none.
+    ``mode`` is the timestamp source in the current file, or HELD for a hold. ``own_mode`` is the source in the node's
+    own file, which for a held node is the kept one. Both are None if no configuration was read. ``look`` is the whole
+    result of client_config_info, or empty.
     """
 
     name: str
@@ -98,7 +98,7 @@ class Node:
 
     @property
     def probe(self) -> Mapping:
-        """What else was seen on the node."""
+        """The findings on the node other than its configuration."""
         return self.look.get("probe") or {}
 
     @property
@@ -126,12 +126,12 @@ class Node:
 
     @property
     def up(self) -> bool | None:
-        """Whether it runs, and is healthy where it can be asked; None where nobody could look."""
+        """Whether the node runs and passes its health check, if it has one; None if the process was not inspected."""
         return self.running and self.healthy is not False if self.process.seen else None
 
     @property
     def up_for(self) -> float | None:
-        """For how many seconds its process has lived, by its own clock; None where none lives, or nobody knows."""
+        """The age of the process in seconds, by the node's clock; None if no process runs or its age is unknown."""
         started, now = self.probe.get("process", {}).get("started_at"), self.probe.get("clock")
         return None if started is None or now is None else max(0.0, now - started)
 
@@ -160,17 +160,17 @@ class Node:
 
     @property
     def may_be_on_timelock(self) -> bool:
-        """The same, or that nobody can tell."""
+        """Whether the node runs on TimeLock, or that cannot be ruled out."""
         return not self.config or self.runs_on_timelock or (self.own_mode == TIMELOCK and self.serves_unseen)
 
     @property
     def obeyed_epoch(self) -> int:
-        """The highest epoch of a run that it has obeyed, 0 where it never did."""
+        """The highest epoch that the node has obeyed; 0 if it has obeyed no run."""
         return (self.probe.get("epoch") or {}).get("epoch", 0)
 
     @property
     def switched(self) -> Mapping:
-        """What a run has done last to its file, empty where none did anything."""
+        """The last change that a run made to the node's file; empty if there was none."""
         return self.probe.get("switched") or {}
 
     @property
@@ -195,7 +195,7 @@ class Record:
 
     @property
     def began(self) -> str | None:
-        """The way that the run which did not finish went: MIGRATE, REVERSE or RENAME."""
+        """The direction of the unfinished run: MIGRATE, REVERSE or RENAME."""
         return self.document.get("direction", MIGRATE) if self.unfinished else None
 
     @property
@@ -203,7 +203,7 @@ class Record:
         return self.document.get("epoch", 0)
 
     def holder_of_another(self, take_over: str | None, holder_gone: Callable[[dict], bool]) -> dict | None:
-        """Who holds the service, where that keeps this run from it."""
+        """The holder of the service's lock, if it blocks this run."""
         holder = self.document.get("holder")
         if not holder or holder["run_id"] == take_over or holder_gone(holder):
             return None
@@ -213,7 +213,7 @@ class Record:
     def left_embedded(self) -> bool:
         """Whether the last run left the service with its embedded timestamps.
 
-        It took the service back, or was to migrate it and has put it back.
+        That run was a way back, or a migration that put the service back.
         """
         outcome, way = self.document.get("outcome"), self.document.get("direction", MIGRATE)
         return not self.unfinished and (outcome == REVERSED or (way == MIGRATE and outcome not in (None, MIGRATED)))
@@ -231,7 +231,7 @@ class Record:
 
 @dataclass(frozen=True)
 class Timelock:
-    """What TimeLock said: why it cannot be used, its namespaces, and the next timestamp of those that were asked.
+    """TimeLock's answers: why it cannot be used, its namespaces, and the next timestamp of each queried namespace.
 
     ``silent`` are the listed servers that do not answer, each with the reason.
     """
@@ -247,7 +247,7 @@ class Timelock:
         return cls(tuple(look["refusals"]), tuple(look["namespaces"]), look.get("fresh") or {}, silent)
 
     def asked(self, namespace: str | None) -> Any:
-        """The next timestamp of ``namespace``, or the Refusal why there is none; None where it was not asked."""
+        """The next timestamp of ``namespace``, or the Refusal of that request; None if none was requested."""
         return self.fresh.get(namespace)
 
     def fresh_timestamp(self, namespace: str | None) -> int | None:
@@ -284,16 +284,17 @@ class Request:
         return self.direction == REVERSE and self.highest_issued is not None
 
     def unless_accepted(self, refusal: Refusal) -> Refusal | str:
-        """The ``refusal``, or the note on it where the operator accepts what cannot be proved."""
+        """The ``refusal``, or a note instead if the operator accepts missing proofs."""
         return accepted(self.accept_unproven, refusal) if self.accept_unproven else refusal
 
 
 @dataclass(frozen=True)
 class Course:
-    """What a run would do with a service if nothing spoke against it, and what it therefore expects to find.
+    """The actions that a run would take on a service unless refused, and the state that it therefore expects.
 
-    ``stop`` are the nodes that it would stop, ``watched`` those of them that the store must show now.
-    ``changes_store``: whether it needs the rights for that. ``held`` and ``down``: whether nodes may be found so.
+    ``stop`` are the nodes to stop, and ``watched`` those of them whose sessions the store must show now.
+    ``changes_store`` says whether the run needs rights to change the store. ``held`` and ``down`` say whether nodes may
+    already be held or down.
     """
 
     todo: str
@@ -352,7 +353,7 @@ class Service:
 
     @property
     def state(self) -> str | None:
-        """That of the store; None where it could not be read."""
+        """The state of the store; None if it could not be read."""
         return self.store.get("state")
 
     @property
@@ -376,14 +377,14 @@ class Service:
 
     @property
     def all_on_timelock(self) -> bool:
-        """Whether every configuration that was read is one for TimeLock, and one was."""
+        """Whether at least one configuration was read, and all that were read are for TimeLock."""
         return {node.mode for node in self.read} == {TIMELOCK}
 
     @cached_property
     def never_had_a_table(self) -> bool:
         """Whether a client that began on TimeLock has made no timestamp table.
 
-        On PostgreSQL none does before 0.253.2, nor does one that took its timestamps from another service before.
+        On PostgreSQL a client creates none before 0.253.2, or if it used to take timestamps from another service.
         """
         absent = self.store.get("code") == "bound-absent" and not self.store["empty_table"]
         unknown = self.request.direction == MIGRATE and not self.record.get("namespace")
@@ -398,18 +399,18 @@ class Service:
 
     @cached_property
     def began_on_timelock(self) -> bool:
-        """Whether the store is as a client leaves it that never had an embedded timestamp service.
+        """Whether the store looks as if its client never had an embedded timestamp service.
 
-        A way back or a rename that did not end has begun only where it was so.
+        An unfinished way back or rename can have begun on such a store only if that was true.
         """
         elsewhere = self.record.began in (REVERSE, RENAME)
         return (never_held(self.store) and (self.done or elsewhere)) or self.never_had_a_table
 
     @cached_property
     def no_run_switched(self) -> bool:
-        """Whether no run that is known of has brought the service to TimeLock, or left it there.
+        """Whether no known run has brought the service to TimeLock, or left it there.
 
-        The record tells that, and what was done last to the file of each node.
+        The evidence is the record and the last change to each node's file.
         """
         left_embedded = self.record.left_embedded
         if self.record.get("namespace") and not left_embedded:
@@ -427,32 +428,32 @@ class Service:
 
     @cached_property
     def holder(self) -> dict | None:
-        """Who holds the service, where that keeps this run from it."""
+        """The holder of the service's lock, if it blocks this run."""
         return self.record.holder_of_another(self.request.take_over, self.request.holder_gone)
 
     @property
     def run_is_at_it(self) -> bool:
-        """Whether a run that lives has the service now.
+        """Whether a live run holds the service now.
 
-        Nobody can say whether a run of another controller lives: it is taken to live while its lock is young.
+        A run on another controller cannot be checked, so it counts as live while its lock is young.
         """
         return self.holder is not None and self.request.is_young(self.holder)
 
     @cached_property
     def renaming_to(self) -> str | None:
-        """The namespace to which a rename that did not end takes the service."""
+        """The target namespace of an unfinished rename."""
         return self.record.get("rename_to") if self.record.began == RENAME else None
 
     @cached_property
     def renamed(self) -> list:
-        """The names of the nodes that have that namespace already."""
+        """The names of the nodes that already have the target namespace of an unfinished rename."""
         return [node.name for node in self.read if node.namespace == self.renaming_to]
 
     @cached_property
     def lost_its_invalidation(self) -> bool:
         """Whether the store is as an unfinished migration found it, although nodes are on TimeLock.
 
-        A failover has lost what was written since, or a copy of before was put there. No node that could use it runs.
+        A failover has lost the later writes, or an older copy was restored. No node that could use the store runs.
         """
         if not self.whole or not self.on_timelock or not self.record.is_ts(self.store.get("bound")):
             return False
@@ -460,7 +461,7 @@ class Service:
 
 
 def never_held(store: Mapping) -> bool:
-    """Whether a ``store`` (a result of timestamp_info) is as a client leaves it that began on TimeLock."""
+    """Whether ``store`` (a result of timestamp_info) looks as if its client began on TimeLock."""
     return store.get("code") == "bound-unreadable" and bool(store.get("empty_table"))
 
 
@@ -475,4 +476,4 @@ def accepted(reason: str | None, refusal: Refusal) -> str:
 
 
 ACCEPTED = "accepted unproven"
-"""How a note begins that says what was accepted without a proof, and why."""
+"""The prefix of a note that says what was accepted without a proof, and why."""

@@ -2,12 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The fence of a service: which login is shut out, which one stands in its place, and what speaks against that.
+"""Checks of a service's fence, which shuts out the old login and replaces it with a new one.
 
-A look at it (operations.fence_look) has ``new`` (the login in the inventory, or None), ``old``, ``state`` (of the old
-one: see LoginState; None where there is none of that name), ``untried`` (why
-nobody could see that it is shut out) and ``trial`` (what the new one sees: ``identity`` and ``missing``, or
-``refusal``). Where the store has no fence, or the old login is not shown, it has a ``refusal`` that says so.
+A look at the fence (operations.fleet_plan.fence_look) has ``new`` (the login in the inventory, or None), ``old``,
+``state`` (the old login's LoginState; None if it does not exist), ``untried`` (why its lockout could not be verified)
+and ``trial`` (what the new login sees: ``identity`` and ``missing``, or ``refusal``). The look has a ``refusal`` if the
+store supports no fence, or does not show the old login.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ _KNOWN = (
 def old_login(nodes: list, record: Mapping) -> str | None:
     """The login to shut out: the one that an unfinished run has on record, else that of the ``nodes``.
 
-    Where all are on TimeLock it is what the handover has on record.
+    If all nodes are on TimeLock, it is the old login that the handover recorded.
     """
     on_record = record.get("fence")
     embedded = [node.config.get("login") for node in nodes if node.mode != TIMELOCK]
@@ -38,7 +38,7 @@ def old_login(nodes: list, record: Mapping) -> str | None:
 
 
 def shuts_out_the_old_login(service: Service, course: Course) -> list:
-    """What speaks against the fence of a service that is to be migrated, what it will do, and what became of it."""
+    """Refusals and notes on the fence: its planned effect before a migration, or its state afterwards."""
     look, record = service.store.get("fence"), service.record
     if service.state is None or not service.whole or look is None:
         return []
@@ -48,12 +48,12 @@ def shuts_out_the_old_login(service: Service, course: Course) -> list:
 
 
 def against_shutting_out(service: Service, look: Mapping) -> list:
-    """What a ``look`` at the fence says against shutting out the service's old login."""
+    """Refusals to shut out the service's old login, from a ``look`` at the fence."""
     record = service.record
     before = record.get("fence") or {}
     fenced = before.get("old") == look["old"]
     if look["new"] is None:
-        # Where the old login is not shown, by what is on record as taken from it.
+        # If the store does not show the old login, the record says whether anything was taken from it.
         whole = look["state"]["enabled"] if look["state"] else look["old"] not in (record.get("taken") or {})
         if not fenced or whole:
             return []
@@ -68,7 +68,7 @@ def against_shutting_out(service: Service, look: Mapping) -> list:
 
 
 def lets_the_old_login_in(service: Service, course: Course) -> list:
-    """What speaks against letting the old login in again, for a service that is to go back."""
+    """Refusals to let the old login in again, for a service that is to go back."""
     look, fence = service.store.get("fence"), service.record.get("fence")
     if service.state is None or not service.whole or look is None or not fence or not course.changes_store:
         return []
@@ -152,7 +152,7 @@ def _of_new(look: Mapping, store: Mapping) -> list:
 
 
 def shared(services: Mapping, stores: Mapping) -> dict:
-    """The services whose old login is one of another service on the same server as well, with their refusal."""
+    """A refusal for each service whose old login is also used by another service on the same server."""
     users: dict = {}
     for name, nodes in services.items():
         server = _server_of((stores.get(name) or {}).get("identity") or {})
@@ -169,12 +169,12 @@ def shared(services: Mapping, stores: Mapping) -> dict:
 
 
 def _server_of(identity: Mapping):
-    """What has its logins for itself: a PostgreSQL server, a Cassandra cluster."""
+    """The scope of a login: a PostgreSQL server or a Cassandra cluster."""
     return identity.get("system_identifier") or tuple(identity.get("host_ids") or ())
 
 
 def _announced(service: Service, look: Mapping) -> list:
-    """What the fence will do, and which sessions it will cut off that belong to no node that is seen."""
+    """Notes on what the fence will do, and on the sessions outside the known nodes that it will cut off."""
     if look["new"] is None or look.get("refusal"):
         return []
     own = {pair["local"] for node in service.nodes for pair in node.process.sockets}
@@ -185,7 +185,7 @@ def _announced(service: Service, look: Mapping) -> list:
 
 
 def _weakened(look: Mapping, fence: Mapping | None) -> list:
-    """What has become of the fence since the handover."""
+    """A note if the fence has weakened since the handover, or cannot be checked."""
     if fence and look.get("refusal"):
         return [f"whether its old login {fence['old']} is still shut out is not seen: {look['refusal'].found}"]
     if not fence or not look.get("state") or look["state"]["shut_out"]:

@@ -19,7 +19,7 @@ from .status import note_lines
 
 
 def alike(diffs: dict) -> list:
-    """Pairs of nodes and the text of their change, from the ``diffs`` by node; nodes without one are left out."""
+    """(nodes, diff) pairs that group the nodes with equal ``diffs``. Nodes without a diff are left out."""
     found: dict = {}
     for node, text in diffs.items():
         if text:
@@ -28,7 +28,7 @@ def alike(diffs: dict) -> list:
 
 
 def diff_lines(plans: dict) -> list:
-    """Lines of text for all services: above each change the nodes whose it is."""
+    """The diffs of all services as lines of text, each headed by the names of its nodes."""
     changes = [change for plan in plans.values() for change in alike(plan["diffs"])]
     return [printable(line) for nodes, text in changes for line in (f"{', '.join(nodes)}:", *text.splitlines())]
 
@@ -98,7 +98,7 @@ def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dic
     reasons = [refusal.result()["msg"] for refusal in fleet]
     reasons += [printable(f"{name}: {refusal['msg']}") for name, plan in plans.items() for refusal in plan["refusals"]]
     refused = [name for name, plan in plans.items() if plan["todo"] == REFUSED]
-    # With nothing left to go on with, the refusals are the end.
+    # If every service is refused, none is skipped and the whole plan is refused.
     left_out = refused if settings["skip_refused"] and len(refused) < len(plans) else []
     return {
         "services": plans,
@@ -115,7 +115,7 @@ def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dic
 
 
 def _request(node: dict, settings: dict, reasons: dict, others: dict) -> Request:
-    """What is asked for the service of ``node``; ``others`` is what is known of the other services."""
+    """The request for the service of ``node``. ``others`` has the facts about the other services."""
     return Request(
         direction=settings["direction"],
         servers=tuple(settings["servers"]),
@@ -153,7 +153,7 @@ def _namespace_words(plan: dict) -> str:
 
 
 def _timelock_words(plan: dict) -> str:
-    """What only the counter of its namespace would tell is refused later, where it was not asked for."""
+    """If the namespace's counter was not queried, refusals that depend on it only come later."""
     if not plan["namespace"] and plan["timelock"] == "free":
         return "?"
     asked = plan["fresh_timestamp"] is not None or plan["timelock"] == "unusable"

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the inventory alone can have wrong."""
+"""Checks for mistakes in the inventory itself."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def services_of(nodes: list) -> dict:
 
 
 SAFE_SERVER = (0, 643, 0)
-"""Servers below can issue a timestamp twice, in races that ended with 0.370.0 and with this one (release notes)."""
+"""Older servers can issue a timestamp twice, in races fixed in 0.370.0 and in this version (release notes)."""
 
 
 def whole_fleet(nodes: list, servers: list, server_version: str | None = None) -> list:
@@ -47,11 +47,11 @@ def whole_fleet(nodes: list, servers: list, server_version: str | None = None) -
 
 
 _PATTERN = re.compile(r"[\s,*?\[\]{}]|^[!&~@]")
-"""What makes Ansible look for several hosts, or for none, where a play names one."""
+"""Characters that make Ansible read a host name as a pattern, which matches several hosts or none."""
 
 
 def _unusable_names(nodes: list) -> list:
-    """Refusals for hosts that a play could not name, and for services that no record and no message could."""
+    """Refusals for host names that a play cannot use, and for service names that records and messages cannot hold."""
     hosts = unusable_host_names([node["name"] for node in nodes])
     services = sorted({node["service"] for node in nodes if not node["service"].isprintable()})
     return [
@@ -62,7 +62,7 @@ def _unusable_names(nodes: list) -> list:
 
 
 def unusable_host_names(names: list) -> list:
-    """Those that a play cannot name, or a message not print."""
+    """The host names that a play cannot use or a message cannot print."""
     return [name for name in names if _is_pattern(name) or not name.isprintable()]
 
 
@@ -86,8 +86,10 @@ def _old_server(version: str) -> list:
 
 
 def disputed_nodes(nodes: list) -> dict:
-    """The services that share a node by what the inventory says, with their refusal. The ``named`` of a node has each
-    service that some place calls it a node of, with that place."""
+    """A refusal for each service with a node that the inventory also assigns to another service.
+
+    A node's ``named`` maps each service that it is assigned to, to the place of that assignment.
+    """
     disputes = defaultdict(list)
     for node in nodes:
         named = {node["service"]: "what is said last", **node.get("named", {})}
@@ -109,7 +111,7 @@ _ONE_NAME = (
 
 
 def split_services(services: dict, playing: list) -> dict:
-    """The services of which some nodes are in the play and others are not, with their refusal."""
+    """A refusal for each service that has only some of its nodes in the play."""
     refusals = {}
     for name, nodes in services.items():
         missing = [node["name"] for node in nodes if node["name"] not in playing]
@@ -119,8 +121,10 @@ def split_services(services: dict, playing: list) -> dict:
 
 
 def shared_nodes(services: dict) -> dict:
-    """The services whose nodes name the same file, unit or command of one host, so that one stops the other. A machine
-    with two names shows by the file that both lead to."""
+    """A refusal for each service whose node shares a file, unit or command with another node on its host.
+
+    Stopping one would stop the other. A machine with two names is detected because both lead to the same file.
+    """
     users = defaultdict(set)
     files = defaultdict(list)
     for name, nodes in services.items():
@@ -144,7 +148,7 @@ def shared_nodes(services: dict) -> dict:
 
 
 def _means(node: dict) -> dict:
-    """What a run holds and stops the node by."""
+    """The files, unit and command that a run uses to hold and stop the node."""
     means = {
         "service manager unit": re.sub(r"\.service\Z", "", node["unit"]),
         "pid file": node["pid_file"],
@@ -155,13 +159,15 @@ def _means(node: dict) -> dict:
 
 
 def _machine(node: dict) -> tuple:
-    """What is one machine: behind one address there may be several, each with a port of its own for SSH."""
+    """A machine is identified by address and SSH port, since several machines may share an address."""
     return node["host"], node["port"]
 
 
 def shared_runtimes(services: dict, stores: dict) -> dict:
-    """The services whose move would change a runtime file in which a node of another one, that stays, reads at its next
-    start where its timestamps come from."""
+    """A refusal for each service whose move would change a runtime file shared with a service that stays.
+
+    The other service's node would read its timestamp source from that file at its next start.
+    """
     readers = defaultdict(list)
     for name, nodes in services.items():
         for node in nodes:
@@ -182,9 +188,11 @@ def shared_runtimes(services: dict, stores: dict) -> dict:
 
 
 def _would_follow(other: dict, node: dict, begun: bool) -> bool:
-    """Whether ``other`` reads the block of ``node``, and is on the side of TimeLock that it leaves. One that nobody has
-    looked at may, unless the inventory names it a block of its own, or the move of ``node`` has ``begun``: it was
-    weighed then."""
+    """Whether ``other`` reads the same runtime block as ``node``, and both or neither are on TimeLock.
+
+    An uninspected node is assumed to, unless the inventory gives it its own block, or the move of ``node`` has
+    ``begun`` and so was checked already.
+    """
     configs = config_of(other), config_of(node)
     if not all(configs):
         named = {one["variables"].get("atlasdb_runtime_config_root") for one in (other, node)}
@@ -210,8 +218,7 @@ def disagreeing_variables(nodes: list) -> list:
 
 
 def reasons_of(node: dict) -> tuple:
-    """The reasons that are given for the service of ``node``, by their options, None where there is none; and refusals
-    for what is said in place of one."""
+    """The reason (or None) in each option for the service of ``node``, and refusals for values that are no reason."""
     reasons, refusals = {}, []
     for name in REASONS:
         reasons[name] = node[name] or None
@@ -224,8 +231,10 @@ def reasons_of(node: dict) -> tuple:
 
 
 def disagreeing_servers(name: str, nodes: list, servers: list) -> list:
-    """Refusals where nodes of the service ``name`` would be configured for other TimeLock servers than one another, or
-    than ``servers``, to which this run takes the number that none of them may go below."""
+    """Refusals if the nodes of service ``name`` would get TimeLock servers that differ among them or from ``servers``.
+
+    This run fast-forwards ``servers`` to the number that no node may go below.
+    """
     given = {node["name"]: (node["look"] or {}).get("servers") for node in nodes}
     lists = {node: in_order(urls) for node, urls in given.items() if urls is not None}
     asked = in_order(servers)
@@ -243,7 +252,10 @@ _ONE_TIMELOCK = "A run is for one TimeLock: name with --limit the services that 
 
 
 def shared_bounds(identified: dict) -> dict:
-    """The services that would be one: ``identified`` gives each its (namespace, key-value service and table)."""
+    """Refusals for services that share a namespace or a bound.
+
+    ``identified`` maps each service to (namespace, key-value service and table).
+    """
     refusals = {}
     names = sorted(identified)
     for position, one in enumerate(names):

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Whether a plan that somebody has read and kept is still the plan."""
+"""Checks that a reviewed and saved plan still matches the current one."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _NAMES = {
     "migration": "its timelock_migration",
 }
 _OF_A_RUN = ("nodes", "namespace", "version", "migration")
-"""What an unfinished run leaves as it was."""
+"""The keys that an unfinished run does not change."""
 
 _NEEDED = {*_NAMES, "diffs", "todo", "identity", "bound"}
 
@@ -40,11 +40,10 @@ def parse_plan(text: str, name: str) -> dict:
 
 
 def hold_to(kept: dict, name: str, plan: dict) -> dict:
-    """``plan`` of the service ``name`` as it would be now, refused where it is not the one in the ``kept`` fleet plan.
+    """The current ``plan`` of the service ``name``, refused if it differs from the ``kept`` fleet plan.
 
-    A bound that has grown is no difference: the service serves. What an unfinished run of that plan has changed is none
-    either, and a service that it has finished is left alone. Refusals: ``plan-stale``, and
-    ``inventory-service-split``.
+    The bound may have grown, since the service is running. Changes by an unfinished run of that plan are allowed too,
+    and a service that the run has finished is left alone. Refusals: ``plan-stale`` and ``inventory-service-split``.
     """
     services = kept.get("services")
     before = services.get(name) if isinstance(services, dict) else None
@@ -75,7 +74,7 @@ def _held(before: dict, name: str, plan: dict) -> dict:
 
 
 def _difference(before: dict, now: dict) -> str | None:
-    """In words, or None."""
+    """The first difference between the two plans as text, or None."""
     if before["todo"] not in MOVES or before["todo"] != now["todo"]:
         return f"it was to do {before['todo']}, and is to {now['todo']}"
     for key, name in _NAMES.items():
@@ -99,15 +98,17 @@ def _difference(before: dict, now: dict) -> str | None:
 
 
 def _rewritten(before: dict, now: dict) -> list:
-    """The nodes whose files are as they were, and would be given another content than was read. What a run has switched
-    in already is given none."""
+    """The nodes whose files are unchanged, but whose diff differs from the reviewed one.
+
+    A file that a run has already switched in gets no new content.
+    """
     digests, diffs = (before[key] if isinstance(before[key], dict) else {} for key in ("digests", "diffs"))
     same = [node for node, digest in now["digests"].items() if digest == digests.get(node)]
     return [node for node in same if diffs.get(node) != now["diffs"].get(node)]
 
 
 def _number(value) -> int:
-    """A bound as a plan has it, or as decimal text, as it stands in a file; what is neither is above every bound."""
+    """A bound from an int (in a plan) or decimal text (in a file). Any other value counts as above every bound."""
     try:
         return value if isinstance(value, int) else parse_number(value, "bound")
     except ValueError:

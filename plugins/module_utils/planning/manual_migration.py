@@ -2,10 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A migration that somebody did by hand, half or whole: recognised by what it left, explained, and what repairs it.
+"""Detects and explains a partial or complete manual migration, and chooses its repair.
 
 AtlasDB's document for a manual migration puts the backup into a column in which AtlasDB never looks
-(manual-migration.rst, 0.40.0 to 0.1175.0), so that no client starts afterwards. And each of its steps can be the last.
+(manual-migration.rst, 0.40.0 to 0.1175.0), so no client starts afterwards. The operator may also have stopped after any
+step.
 """
 
 from __future__ import annotations
@@ -26,10 +27,10 @@ DO = "Start nothing. If no client ever ran on TimeLock, repair.yml does the rest
 
 
 def repair_of(service: Service) -> str | None:
-    """What there is to repair: BACKUP, REST or None. An unfinished repair on record is what it was begun as.
+    """The repair needed: BACKUP, REST or None. An unfinished repair keeps its recorded kind.
 
-    A service that a run has brought to TimeLock is not one that somebody left half-way, unless a later run took it
-    back. Nor is one whose clients wrote down timestamps above the backup: those are of TimeLock.
+    A service does not count as half migrated if a run has brought it to TimeLock and no later run took it back. Nor
+    does it if its clients recorded timestamps above the backup, since those came from TimeLock.
     """
     store, record = service.store, service.record
     if service.state is None or not (service.whole or service.request.repair):
@@ -47,20 +48,20 @@ def repair_of(service: Service) -> str | None:
 
 
 def repairing(service: Service) -> str | None:
-    """What is to be repaired, where that was asked for."""
+    """The repair needed, if the operator asked for a repair."""
     return repair_of(service) if service.request.repair else None
 
 
 def manual_migration(service: Service, _course: Course) -> list:
-    """A note on what was done by hand, and refusals where a repair cannot prove that nobody is left.
+    """A note on what was done by hand, and refusals if a repair cannot prove that all nodes are gone.
 
-    That a node is gone is proved by a probe that saw it before. Nodes that cannot start are seen by none.
+    Only a probe that has seen a node can prove it gone, and no probe sees a node that cannot start.
     """
     if service.state is None or not service.whole:
         return []
     repair = repair_of(service)
     explained = _explained(service, repair)
-    # In the middle of another way repair.yml does nothing of it, and the refusal says what does.
+    # During a way back or a rename, repair.yml repairs nothing, and the refusal says what to do instead.
     found: list = [explained] if explained and service.record.began not in (REVERSE, RENAME) else []
     anew = repair == REST and not service.record.unfinished
     if anew or (repairing(service) == BACKUP and service.store["code"] == MISPLACED):
@@ -69,7 +70,7 @@ def manual_migration(service: Service, _course: Course) -> list:
 
 
 def not_seen_before(service: Service, names: list) -> list:
-    """What speaks against taking the nodes ``names``, which do not run, for gone once a probe shows none of them."""
+    """A refusal for the stopped nodes ``names``: no probe has seen them run, so none can prove them gone."""
     if not names:
         return []
     found = f"{', '.join(names)} do not run, so no probe can be seen to see them."

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The way to TimeLock: what speaks against it, and what is done with a service."""
+"""The checks and the course of a migration to TimeLock."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ CHECKS = (
 
 
 def course(service: Service) -> Course:
-    """A service that is not on TimeLock is migrated, with all nodes stopped that no run has brought there."""
+    """A service that is not on TimeLock is migrated. Every node is stopped unless a run has already moved it."""
     unfinished = service.record.unfinished
     return Course(
         todo=_todo(service),
@@ -75,10 +75,10 @@ def _todo(service: Service) -> str:
 
 
 def _to_stop(service: Service) -> list:
-    """All but those that an unfinished run, or the service's own client, has put on TimeLock.
+    """All nodes except those that an unfinished run, or the service's own client, has put on TimeLock.
 
-    Nodes cannot be on TimeLock while the backup stands where none of them looks for it, and may try to start. Nor is
-    one that was to migrate itself, and has not.
+    While the backup is misplaced, nodes cannot be on TimeLock, and may be trying to start. A node whose automated
+    migration has not happened is not on TimeLock either.
     """
     misplaced = service.store.get("code") == manual_migration.MISPLACED
     if misplaced or (service.record.client_may_migrate and service.state == ACTIVE):

@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A service of which the inventory says that it is new, so that there is nothing to hand over.
+"""Checks of a service that the inventory declares new, and that so has nothing to hand over.
 
-One that has moved since, by a handover, is like any other.
+A service that a handover has moved since is treated like any other.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ _EMPTY = ("bound-absent", "bound-unreadable")
 
 
 def course(service: Service) -> Course:
-    """Nothing is done with it."""
+    """A run does nothing with a new service."""
     common = replace(migrate.course(service), stop=(), changes_store=False)
     if service.request.repair or service.done:
         return common
@@ -29,7 +29,7 @@ def course(service: Service) -> Course:
 
 
 def unused(service: Service, _course: Course) -> list:
-    """A refusal where the store holds what a new service has not; else a note on what there is to do."""
+    """A refusal if the store or a running node shows that the service is not new."""
     if service.state is None:
         return []
     other_way = unfinished_other_way(service)
@@ -46,7 +46,7 @@ def unused(service: Service, _course: Course) -> list:
 
 
 def _data(service: Service) -> str | None:
-    """What is there, where a new service has nothing."""
+    """The evidence that the service is not new, as text, or None."""
     store = service.store
     if service.record.document:
         return "an earlier handover of it is on record"

@@ -21,7 +21,7 @@ DOWN = "node-unhealthy-before"
 def not_ready(service: Service, course: Course, sound: bool) -> list:
     """Refusals for nodes that cannot take part.
 
-    ``sound`` says whether the store was read and nothing is wrong with it: else nobody is told to start a node.
+    ``sound`` says whether the store was read and is in order. If not, no refusal advises starting a node.
     """
     found = []
     for node in service.nodes:
@@ -35,7 +35,7 @@ def not_ready(service: Service, course: Course, sound: bool) -> list:
 
 
 def _unread(node: Node) -> Refusal:
-    """Why there is no look at ``node``."""
+    """The refusal that explains why ``node`` was not inspected."""
     look = node.look
     if not look:
         return Refusal("node-unreachable", f"{node.name} was not looked at: this run leaves it out.", _LIMIT)
@@ -96,10 +96,10 @@ def _suspended(node: Node) -> Refusal:
 
 
 def _down(service: Service, node: Node, found: str, sound: bool, do: str) -> list:
-    """A node that does not serve, with what is to be done with it as the store is now."""
+    """A refusal for a node that does not serve, with advice that depends on the store's state."""
     request = service.request
     unfinished_elsewhere = request.direction not in (REVERSE, RENAME) and service.record.began in (REVERSE, RENAME)
-    # The run that began it starts the nodes. Without TimeLock its clients are down, and a new service need not run.
+    # The unfinished way starts the nodes itself. A lost TimeLock's clients are down, and a new service need not run.
     if unfinished_elsewhere or request.timelock_is_lost or request.is_new:
         return []
     if not sound:
@@ -131,15 +131,15 @@ _TAKE_IT_TO_TIMELOCK = (
 
 
 def _waits_to_be_held(node: Node) -> bool:
-    """Whether a held node has its file of before again, and nothing has started it.
+    """Whether a held node has its original file again, and has not been started.
 
-    The next run completes that hold, and goes by what was seen before it.
+    The next run completes that hold, and relies on the observations from before the hold.
     """
     return node.probe["hold_undone"] and not node.running
 
 
 def waiting_to_be_held(service: Service, _course: Course) -> list:
-    """A note on such nodes, which nothing keeps down until then."""
+    """A note on held nodes that have their original file again: nothing keeps them down until the next run."""
     held = [node for node in service.nodes if node.mode == HELD]
     names = [node.name for node in held if not node.probe["hold_intact"] and _waits_to_be_held(node)]
     if not names:
@@ -172,7 +172,7 @@ def stopped_along(nodes: list) -> list:
 
 
 def unseen_tasks(nodes: list) -> list:
-    """Notes on what the task files of these ``nodes`` include and nobody could look at."""
+    """Notes on includes in the task files of these ``nodes`` that could not be checked."""
     return [
         f"{include}, which only the run can name on {names}: whether Ansible can load it was not looked at"
         for include, names in _where(nodes, lambda node: node.look.get("unseen_tasks", []))
@@ -180,7 +180,7 @@ def unseen_tasks(nodes: list) -> list:
 
 
 def _where(nodes: list, found_on: Callable[[Node], list]) -> list:
-    """Pairs of what was found and the names of the nodes on which it was, in words."""
+    """Pairs of a finding and the comma-separated names of the nodes that have it."""
     found: dict = {}
     for node in nodes:
         for one in found_on(node):

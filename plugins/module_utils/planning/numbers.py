@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the numbers of a service say against each other."""
+"""Consistency checks between the numbers of a service."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from .facts import Record
 
 
 def issued(backup: int | None, corroboration: list, record: dict | None) -> list:
-    """What is known to have been given out, by a backup and by what else tells it: pairs of who says it, and a number.
+    """(source, number) pairs for the timestamps known to be issued, from backup, corroboration and record.
 
     ``record`` is the record's document.
     """
@@ -26,18 +26,18 @@ def issued(backup: int | None, corroboration: list, record: dict | None) -> list
 
 
 def of_left_namespace(corroboration: list, renamed: list) -> list:
-    """What of ``corroboration`` tells how far a namespace has got that is to be left, of which nodes are ``renamed``.
+    """The entries of ``corroboration`` that show how far the old namespace has counted.
 
-    Once one of them is, clients write down what the new namespace gives them.
+    Once any node is ``renamed``, the punch table gets timestamps from the new namespace.
     """
     return [one for one in corroboration if not (renamed and one["source"] == PUNCH_TABLE)]
 
 
 def witness_above(number: int, corroboration: list, fresh: int | None = None) -> Refusal | None:
-    """What ``corroboration`` (of a store) says against ``number`` as the largest one issued, or None.
+    """A refusal if a store's ``corroboration`` contradicts ``number`` as the largest timestamp issued, or None.
 
-    With ``fresh``, which TimeLock has just given out, clients were on TimeLock already: what they wrote down by wall
-    clock has to be below that instead.
+    ``fresh`` is a timestamp just issued by TimeLock, given if clients were on TimeLock already. The punch table must
+    then be below ``fresh`` instead.
     """
     for one in corroboration:
         by_clock, known = one["source"] == PUNCH_TABLE and fresh is not None, int(one["number"])
@@ -50,11 +50,10 @@ def witness_above(number: int, corroboration: list, fresh: int | None = None) ->
 def contradiction(state: dict, record: dict | None, fresh: int | None = None, lost: bool = False) -> Refusal | None:
     """Why the bound of ``state`` (a result of timestamp_info) cannot be the largest number issued, or None.
 
-    Everything else that is known must be at or below it: what the store holds besides, and every number on record. The
-    fresh timestamps of TimeLock are above a backup, and that is right, as are those that clients write down by wall
-    clock once they have them from there; they are not above a bound that is live. Where a node was started to migrate
-    itself, and has not, or the store has ``lost`` its invalidation under nodes on TimeLock, they are below ``fresh``,
-    if TimeLock was asked.
+    The store's other numbers and all recorded numbers must be at or below the bound. Timestamps from TimeLock, fresh or
+    in the punch table, may exceed a backup, but not a live bound. There are two exceptions: a node was started to
+    migrate itself and has not, or the store has ``lost`` its invalidation with nodes on TimeLock. Then the punch table
+    must be below ``fresh``, if TimeLock was asked.
     """
     number = state["bound"] if state["state"] == ACTIVE else state["backup"]
     if number is None:
@@ -76,10 +75,10 @@ def contradiction(state: dict, record: dict | None, fresh: int | None = None, lo
 def behind(state: dict, record: dict | None, fresh: int, repairing: bool = False) -> Refusal | None:
     """Why a TimeLock that gave out ``fresh`` cannot serve the store of ``state``, or None.
 
-    It must be above the number at which the store was invalidated, above what clients have written down since, and
-    above what it gave out before. With ``repairing`` it will be brought above that number, so that only what is above
-    both speaks against it: then somebody took timestamps from another TimeLock. To a bound that is active it will be
-    brought as well, which is not below anything on record (``contradiction``): it may be a new one.
+    TimeLock must be above the backup, the timestamps that clients have recorded since, and its own earlier timestamps.
+    With ``repairing`` it will be fast-forwarded past the backup, so only a number above both the backup and ``fresh``
+    is refused: that number came from another TimeLock. With an active store TimeLock may be new, since it will be
+    fast-forwarded to the bound, which is below no recorded number (``contradiction``).
     """
     reached = fresh
     if state["state"] == INVALIDATED:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks of the record: who holds the service, which run did not finish, and whether it is of this store."""
+"""Checks of the record: who holds the service, which run is unfinished, and whether the record matches the store."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ _UNFINISHED = {
 def of_another_way(began: str | None, direction: str, name: str) -> Refusal | None:
     """The refusal of a run in ``direction`` while an unfinished run ``began`` in another direction.
 
-    From the middle of a migration there is a way back.
+    An unfinished migration may be reversed.
     """
     if began in (None, direction) or (began, direction) == (MIGRATE, REVERSE):
         return None
@@ -33,7 +33,7 @@ def of_another_way(began: str | None, direction: str, name: str) -> Refusal | No
 
 
 def unfinished_other_way(service: Service) -> Refusal | None:
-    """What speaks against this run where one of another playbook did not finish, or a rename to another namespace."""
+    """A refusal if a run of another playbook, or a rename to another namespace, is unfinished."""
     record, request = service.record, service.request
     if request.direction == RENAME and record.began == RENAME:
         if record.get("rename_to") == request.rename_to:
@@ -47,7 +47,7 @@ def unfinished_other_way(service: Service) -> Refusal | None:
 
 
 def after_a_loss(service: Service) -> str | None:
-    """What to do where TimeLock was lost amid a rename."""
+    """The advice if TimeLock was lost during a rename."""
     if service.record.began != RENAME:
         return None
     return (
@@ -74,7 +74,7 @@ def locked(service: Service, _course: Course) -> list:
 def same_store(service: Service, course: Course) -> list:
     """Refusals where the store is not the one that runs have used, or has forgotten them.
 
-    Its operator may say that all is there that was there.
+    The operator can accept the store by declaring that it has lost nothing.
     """
     if service.state is None:
         return []
@@ -90,9 +90,9 @@ def same_store(service: Service, course: Course) -> list:
 
 
 def held_by_no_run(service: Service) -> list:
-    """Refusals for nodes that are held, where no run is unfinished that would go on with them.
+    """Refusals for held nodes that no unfinished run would resume.
 
-    One that was held by a run on record, or an earlier one, was missing when that ended without it.
+    A node held by the recorded run, or an earlier one, was missing when that run ended.
     """
     refusals = []
     for node in service.read:
@@ -124,7 +124,7 @@ def _other_store(service: Service) -> Refusal | None:
 def forgotten_runs(service: Service) -> Refusal | None:
     """A refusal where a node has obeyed a run that the record does not know.
 
-    What runs wrote was lost, or came back with an older copy of the store, and so may the bound have.
+    The record has lost writes or was restored from an older copy of the store, and the same may be true of the bound.
     """
     on_record = service.record.epoch
     obeyed = {node.name: node.obeyed_epoch for node in service.read}
@@ -142,9 +142,9 @@ def forgotten_runs(service: Service) -> Refusal | None:
 def same_group(service: Service, _course: Course) -> list:
     """A refusal where an unfinished run knows other nodes than the inventory.
 
-    Nodes may be gone since the run invalidated the store: all were down by then, and the old configuration of one that
-    comes back finds nothing there to serve from. At any other time one that is missing may run, unless the operator
-    names it as gone.
+    Nodes may be missing once the run has invalidated the store: all were down by then, and a returning node cannot
+    serve with its old configuration. At any other time a missing node may be running, unless the operator names it as
+    gone.
     """
     if service.state is None or not service.record.unfinished:
         return []
@@ -171,5 +171,5 @@ def same_group(service: Service, _course: Course) -> list:
 
 
 def _names_each(reason: str, names: list) -> bool:
-    """Whether the operator's ``reason`` names each of the nodes: one given for something else says nothing of them."""
+    """Whether the operator's ``reason`` names every node. A reason given for something else does not cover them."""
     return all(re.search(rf"(?<![\w.-]){re.escape(name)}(?![\w-]|\.\w)", reason) for name in names)

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The way of a service on TimeLock to another namespace there: what speaks against it, and what is done."""
+"""The checks and the course of a rename, which moves a service to another TimeLock namespace."""
 
 from __future__ import annotations
 
@@ -22,11 +22,11 @@ from .facts import NOTHING, RENAME, Course, Service
 from .timelock_checks import OWN_NAMESPACES
 
 _OF_A_NAMESPACE = ("namespace", "timelock_client")
-"""What nodes differ in while some are renamed already."""
+"""The keys in which nodes differ while only some are renamed."""
 
 
 def wrong_request(target: str | None, playing: list) -> Refusal | None:
-    """What speaks against renaming to ``target`` the services ``playing``, before any is looked at, or None."""
+    """A refusal of the request to rename the services ``playing`` to ``target``, before any is inspected, or None."""
     if not target:
         return Refusal("rename-unclear", "timelock_rename_to, the new namespace, is not set.")
     if len(playing) > 1:
@@ -42,7 +42,7 @@ def former(service: Service) -> str | None:
 
 
 def course(service: Service) -> Course:
-    """All nodes are stopped: what was renamed may have been started, and one look must see that nobody is left."""
+    """All nodes are stopped: a renamed node may have been started, and one look must show that no client is left."""
     unfinished = service.record.unfinished
     todo = RENAME if former(service) or unfinished else NOTHING
     return Course(
@@ -56,7 +56,7 @@ def course(service: Service) -> Course:
 
 
 def configurations(service: Service, course: Course) -> list:
-    """Refusals where the nodes' configurations are not of one service. Amid a rename they differ in the namespace."""
+    """Refusals if the nodes' configurations disagree. During a rename they may differ in the namespace."""
     if service.record.began != RENAME:
         return configuration_checks.disagreement(service, course)
     found, leaving = configuration_checks.differences(service.read, _OF_A_NAMESPACE), former(service)
@@ -69,7 +69,7 @@ def configurations(service: Service, course: Course) -> list:
 
 
 def timestamp_source(service: Service, _course: Course) -> list:
-    """A refusal unless every node is on TimeLock; a held one by the file that is kept."""
+    """A refusal unless every node is on TimeLock. A held node is judged by its kept file."""
     if service.state is None or (service.invalidated and not service.embedded):
         return []
     found = f"The store of {service.name} is {service.state}"
@@ -78,7 +78,7 @@ def timestamp_source(service: Service, _course: Course) -> list:
 
 
 def _way_on(service: Service) -> str | None:
-    """What lets a rename go on that did not end; no other playbook takes its service meanwhile."""
+    """Advice on resuming an unfinished rename. No other playbook accepts the service until the rename ends."""
     if service.record.began != RENAME:
         return None
     ways = []
@@ -121,7 +121,7 @@ def new_namespace(service: Service, course: Course) -> list:
 
 
 def _unusable(service: Service) -> Refusal | None:
-    """What TimeLock says against one namespace or the other."""
+    """A refusal based on TimeLock's state of the old or the new namespace."""
     target, leaving, listed = service.request.rename_to, former(service), service.timelock.namespaces
     if leaving and leaving not in listed:
         found = f"TimeLock has no namespace {leaving}: what it gave out cannot be asked of it."

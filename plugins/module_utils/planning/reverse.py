@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The way back from TimeLock to embedded timestamps: what speaks against it, and what is done with a service."""
+"""The checks and the course of the way back from TimeLock to embedded timestamps."""
 
 from __future__ import annotations
 
@@ -26,14 +26,14 @@ from .numbers import issued
 from .timelock_checks import highest_known, way_out
 
 ONE_NODE_ONLY = (0, 910, 0)
-"""From here on a client refuses a leader block with more than one node (release notes 0.910.0)."""
+"""From this version on, a client refuses a leader block with more than one node (release notes 0.910.0)."""
 
 
 def course(service: Service) -> Course:
     """A service that is on TimeLock goes back. No node is stopped once one serves on the live bound.
 
-    Until then all are: what was configured may have been started, and must be proved gone again, also where the bound
-    has to be raised before any node starts.
+    Until then all nodes are stopped: a configured node may have been started, and must be proved gone again. This also
+    applies if the bound has to be raised before any node starts.
     """
     going_on, running = service.record.began == REVERSE, any(node.running for node in service.nodes)
     all_stop = not service.live or (going_on and not running)
@@ -49,29 +49,29 @@ def course(service: Service) -> Course:
 
 
 def is_back(service: Service) -> bool:
-    """Whether an earlier run has brought the service back, to where it still is."""
+    """Whether an earlier run has taken the service back, and it still uses embedded timestamps."""
     ended = service.record.get("outcome") == REVERSED and not service.record.unfinished
     return ended and service.state == ACTIVE and not service.on_timelock
 
 
 def quorum(service: Service) -> int:
-    """So many nodes must be up together before one of them leads and gives out timestamps; all, if unknown."""
+    """The number of nodes that must be up before one leads and issues timestamps; all nodes if unknown."""
     return max(node.config.get("quorum", 1) or len(service.nodes) for node in service.nodes)
 
 
 def _on_record(service: Service) -> str | None:
-    """The number by which a way back that did not end goes on.
+    """The recorded ``highest_issued`` with which an unfinished way back resumes.
 
-    It holds where no node has a file for TimeLock, with which it could have been given more.
+    It is valid only if no node is configured for TimeLock, since such a node could have got higher timestamps.
     """
     embedded = service.record.began == REVERSE and len(service.embedded) == len(service.nodes)
     return service.record.get("highest_issued") if embedded else None
 
 
 def proved_highest(service: Service) -> str | None:
-    """A number above all that was given out, where no operator has to name one: no node ever was on TimeLock.
+    """A number above all issued timestamps, if no node was ever on TimeLock. The operator then need not give one.
 
-    A way back that did not end may have proved that before.
+    An unfinished way back may have proved the number already.
     """
     named, before = service.request.highest_issued, _on_record(service)
     if before and service.record.get("highest_proved") and named in ("", before):
@@ -81,7 +81,7 @@ def proved_highest(service: Service) -> str | None:
 
 
 def highest_issued(service: Service) -> str | None:
-    """The number that stands in place of what TimeLock gave out."""
+    """The number that substitutes for the highest timestamp of a lost TimeLock."""
     named = service.request.highest_issued
     return named if named != "" else proved_highest(service) or _on_record(service) or named
 
@@ -103,7 +103,7 @@ def timestamp_source(service: Service, _course: Course) -> list:
 
 
 def _old_configuration(service: Service) -> list:
-    """Several nodes need what elects their leader, which only the file of before the migration has."""
+    """Several nodes need a leader block, which only the file from before the migration has."""
     count, needed = len(service.nodes), quorum(service)
     found: list = []
     if needed > count:
@@ -123,7 +123,7 @@ def _old_configuration(service: Service) -> list:
 
 
 def timelock(service: Service, course: Course) -> list:
-    """Refusals where nobody can say what TimeLock gave out last."""
+    """Refusals if TimeLock's last issued timestamp cannot be determined."""
     if service.request.timelock_is_lost:
         return _lost(service, course) if service.state is not None and _asks_timelock(service) else []
     if service.state is None or _asks_timelock(service):
@@ -133,12 +133,12 @@ def timelock(service: Service, course: Course) -> list:
 
 
 def _asks_timelock(service: Service) -> bool:
-    """Whether it matters what TimeLock gave out: not of a service that never left its store."""
+    """Whether TimeLock's timestamps matter. They do not for a service that never left its store."""
     return service.state != ACTIVE or service.record.began == REVERSE
 
 
 def _can_tell(service: Service) -> list:
-    """A refusal for a TimeLock that cannot tell where to go on."""
+    """A refusal if TimeLock cannot give the timestamp to continue from."""
     namespace = service.namespace
     if service.record.unfinished and not service.same_cluster:
         servers = ", ".join(service.record.get("servers") or ["no server"])
@@ -153,22 +153,22 @@ def _can_tell(service: Service) -> list:
 
 
 def _lost(service: Service, course: Course) -> list:
-    """What speaks against the operator's word that TimeLock is lost, and against the number named in its place.
+    """Check the operator's claim that TimeLock is lost, and the number given instead.
 
-    One that gives out timestamps of the namespace can be asked, and watched: no word stands in its place.
+    The claim is refused if TimeLock still issues timestamps for the namespace, since it can then be asked and watched.
     """
     found: list = []
     if service.fresh_timestamp is not None:
         words = f"TimeLock is said to be lost, and gives out timestamps of {service.namespace}"
         found.append(Refusal("reverse-timelock-lost", f"{words}: {service.fresh_timestamp}.", _ASK_IT))
     found += _number(service)
-    # They came down before any run held them, and are to be proved gone.
+    # These nodes went down before any run held them, and must be proved gone.
     down = [node.name for node in service.nodes if not node.running and node.name in course.watched]
     return found + manual_migration.not_seen_before(service, down)
 
 
 def _number(service: Service) -> list:
-    """It must be a number, and above everything that is known to have been given out."""
+    """``highest_issued`` must be a number above every timestamp known to be issued."""
     try:
         number = parse_number(highest_issued(service) or "", "timelock_highest_issued")
     except ValueError as error:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Another list of TimeLock's servers for nodes that are on TimeLock: what speaks against it, and who gets it."""
+"""The checks and the course of giving a new server list to nodes that are on TimeLock."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from .facts import HELD, NEW_LIST, NOTHING, Course, Service
 
 
 def course(service: Service) -> Course:
-    """No node stops together with another one: each goes on with the same counter."""
+    """Nodes stop one at a time, since each continues with the same counter."""
     old = [node for node, used, named in configuration_checks.lists_of_servers(service) if _differ(used, named)]
     held = any(node.mode == HELD for node in service.nodes)
     todo = NEW_LIST if old or held else NOTHING
@@ -30,7 +30,7 @@ def configurations(service: Service, _course: Course) -> list:
 
 
 def on_timelock(service: Service, _course: Course) -> list:
-    """A refusal unless the service is on TimeLock, with each node, and no run of another playbook is unfinished."""
+    """A refusal unless the service and all its nodes are on TimeLock, and no run of another playbook is unfinished."""
     if service.state is None or not service.whole:
         return []
     if service.record.unfinished:
@@ -44,7 +44,7 @@ def on_timelock(service: Service, _course: Course) -> list:
 
 
 def same_cluster(service: Service, _course: Course) -> list:
-    """Refusals for nodes none of whose servers is in the new list: nobody could show that it is the same cluster."""
+    """Refusals for nodes that share no server with the new list, so the cluster cannot be proved the same."""
     strange = [
         (node, used)
         for node, used, named in configuration_checks.lists_of_servers(service)

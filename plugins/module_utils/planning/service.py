@@ -26,11 +26,11 @@ from .manual_migration import repair_of, repairing
 from .timestamp_source_checks import drifted
 
 _UNSOUND = ("bound-", "store-reactivated", "config-mixed-active", "timelock-behind", "kvs-identity")
-"""How the codes begin that say that something is wrong with the store."""
+"""The prefixes of the codes that indicate a problem with the store."""
 
 
 class Way(NamedTuple):
-    """What is done with a service in one direction, and what may speak against it."""
+    """The course and the checks for one direction."""
 
     course: Callable[[Service], Course]
     checks: tuple
@@ -44,7 +44,7 @@ def way_of(request: Request) -> Way:
 
 
 def plan_service(service: Service, inventory_refusals: Iterable[Refusal]) -> dict:
-    """The plan, as a dictionary that holds no secret. ``inventory_refusals`` are what the inventory alone tells."""
+    """The plan, as a dictionary that holds no secret. ``inventory_refusals`` come from the inventory's checks."""
     way = way_of(service.request)
     course = way.course(service)
     findings = [finding for check in way.checks for finding in check(service, course)]
@@ -70,12 +70,12 @@ def _unsound(findings: list) -> bool:
 
 
 def _once(findings: list) -> list:
-    """The refusals, each once: what is said of TimeLock may be said of the inventory as well."""
+    """The refusals without duplicates: the same refusal may be listed for TimeLock and for the inventory."""
     return list({id(finding): finding for finding in findings if isinstance(finding, Refusal)}.values())
 
 
 def _seen(service: Service) -> dict:
-    """What there is, whatever is done with it."""
+    """The observed state of the service, independent of what the run does."""
     store = service.store
     return {
         "service": service.name,
@@ -125,7 +125,7 @@ def _run(service: Service, course: Course, todo: str) -> dict:
         "migration": service.request.migration,
         "repair": repair_of(service),
         "repairing": repairing(service),
-        # The record takes it again where another run has finished the service since the first plan.
+        # The recorded fence is written again if another run has finished the service since the first plan.
         "fence": _fence(service) if moves and service.request.direction == MIGRATE else on_record,
         "diffs": {
             node.name: (node.look.get("planned") or {}).get("diff", "")
@@ -136,13 +136,13 @@ def _run(service: Service, course: Course, todo: str) -> dict:
 
 
 def _fence(service: Service) -> dict | None:
-    """Which login is shut out, and which one stands in its place; None where none is."""
+    """The login to shut out and its replacement; None without a fence."""
     look = service.store.get("fence") or {}
     return {"old": look["old"], "new": look["new"]} if look.get("new") else None
 
 
 def _of_the_way(service: Service) -> dict:
-    """What only one of the ways has, and is None on the others."""
+    """The plan's keys that apply to only one way, and are unset on the others."""
     found: dict = {
         "namespace": service.namespace,
         "renamed_from": None,

@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Whether the sessions at a store show the service's nodes now, and them alone.
+"""Checks that the sessions at a store show the service's nodes now, and no other clients.
 
-Later the same look is to show that nobody is left there.
+The same look must later prove that no client is left.
 """
 
 from __future__ import annotations
@@ -17,15 +17,15 @@ from ..refusal import Refusal
 from .facts import MIGRATE, MOVES, Course, Node, Service
 
 _LOCALHOST = ("127.0.0.1", "::1")
-"""Every host has them, so they tell no client from another."""
+"""Every host has these addresses, so they identify no client."""
 
 
 def clients_of(services: Mapping, stores: Mapping, kept: Mapping | None) -> dict:
-    """For each service that may use a store which others use as well: ``store``, ``keyspace``, nodes' ``addresses``.
+    """The ``store``, ``keyspace`` and node ``addresses`` of each service that may share its store with others.
 
-    ``services`` has the nodes by service. ``store`` are the addresses of its store, None where it is not known which
-    one it uses; ``keyspace`` is what its configuration names. The ``kept`` plan may know a service that nobody looked
-    at now. Empty where every store itself tells its sessions apart.
+    ``services`` has the nodes by service. ``store`` has the store's addresses, or None if the store is unknown.
+    ``keyspace`` comes from the configuration. The ``kept`` plan may supply a service that was not inspected now. The
+    result is empty if every store tells its sessions apart itself.
     """
     views = {name: (stores.get(name) or {}).get("view") for name in services}
     if not any(view and view["kind"] != STORE for view in views.values()):
@@ -69,9 +69,9 @@ def other_clients(clients: Mapping, service: str) -> dict:
 
 
 def unidentified(clients: Mapping, service: str) -> list:
-    """Those of them that may be ``service`` under another name.
+    """The other clients of the store that may be ``service`` under another name.
 
-    Nobody has read their store, or that their keyspace is another one.
+    Their store was not read, and their keyspace is not known to differ.
     """
     if service not in clients:
         return []
@@ -81,7 +81,7 @@ def unidentified(clients: Mapping, service: str) -> list:
 
 
 def overlooked(view: Mapping | None, names: list) -> str | None:
-    """That the services ``names``, which nobody identified, are not seen by a ``view`` of our own hosts alone."""
+    """A note that a ``view`` of only the service's own hosts cannot see the unidentified services ``names``."""
     if not names or (view or {}).get("kind") != NODES:
         return None
     return (
@@ -91,7 +91,7 @@ def overlooked(view: Mapping | None, names: list) -> str | None:
 
 
 def _addresses(node: Node) -> set:
-    """Where a node's connections come from; while it has none, where the inventory says that it is."""
+    """The source addresses of a node's connections, or its inventory addresses if it has no connection."""
     found = {split(pair["local"])[0] for pair in node.process.sockets} - set(_LOCALHOST)
     return found or set(node.addresses) - set(_LOCALHOST)
 
@@ -99,7 +99,7 @@ def _addresses(node: Node) -> set:
 def sessions(service: Service, course: Course) -> list:
     """Refusals where the store's sessions cannot prove later that the nodes have gone, or show a stranger now.
 
-    The operator may accept what cannot be proved, and not a stranger.
+    The operator can accept a missing proof, but not an unknown client.
     """
     if not service.whole or "sessions" not in service.store:
         return []
@@ -108,11 +108,11 @@ def sessions(service: Service, course: Course) -> list:
 
 
 _NEW_SECONDS = 60.0
-"""A pool opens connections at any time, and those of a node are newer than the look at it."""
+"""A pool opens connections at any time, so a node's sessions may be newer than the look at the node."""
 
 
 def _others_at_store(service: Service, course: Course) -> list:
-    """A note on sessions that are of no node, where the store itself tells its sessions.
+    """A note on sessions that belong to no node, if the store reports its sessions itself.
 
     They end the run only if they are still there once the nodes have stopped.
     """
@@ -181,7 +181,7 @@ def _running(service: Service) -> list:
 
 
 def _endpoints(service: Service) -> Endpoints:
-    """Where the store's clients connect to."""
+    """The endpoints that the store's clients connect to."""
     return Endpoints(service.store["view"]["addresses"], service.store["view"]["ports"])
 
 
@@ -192,7 +192,7 @@ def _own_addresses(service: Service) -> Callable[[Node], set]:
 
 
 def blind(service: Service) -> list:
-    """The nodes that run, and that the view of the store's sessions does not show, where there is one."""
+    """The running nodes that are missing from the view of the store's sessions; empty without a view."""
     if not service.whole or "sessions" not in service.store:
         return []
     nodes, endpoints = _running(service), _endpoints(service)
@@ -209,7 +209,7 @@ def _leading_to(endpoints: Endpoints, remotes: tuple) -> list:
 
 
 def _is_shown(node: Node, endpoints: Endpoints, seen: set) -> bool:
-    """Whether of the connections of ``node`` to each host of the store one at least was seen at its other end."""
+    """Whether each store host that ``node`` is connected to shows at least one of those connections."""
     shown: dict = {}
     for pair in node.process.sockets:
         if pair["remote"] in endpoints:
@@ -245,8 +245,8 @@ def _doubtful(service: Service) -> dict:
 def _not_identified(service: Service) -> list:
     """The services that may be this one under another name.
 
-    It was weighed before an unfinished run invalidated the store. Where a service leaves TimeLock or its namespace, its
-    counter shows whether others take from it.
+    An unfinished run has checked this before it invalidated the store. If a service leaves TimeLock or its namespace,
+    the counter shows whether other clients use it.
     """
     weighed = service.record.unfinished and service.invalidated
     return [] if weighed or service.request.direction != MIGRATE else list(service.request.unidentified)
@@ -260,7 +260,7 @@ def _connected_unidentified(service: Service) -> list:
 
 
 def known_clients(service: Service) -> list:
-    """Whose sessions are not this service's, as far as that is known or was accepted."""
+    """The client addresses that are known or accepted not to belong to this service."""
     doubtful = [] if service.request.accept_unproven else _not_identified(service)
     others = service.request.other_clients
     known = (addresses for name, addresses in others.items() if name not in doubtful)
@@ -279,7 +279,7 @@ def seen_by(service: Service) -> dict:
 
 
 def sessions_seen(service: Service) -> list:
-    """The nodes of which the store shows a session, or showed one before an unfinished run stopped them."""
+    """The nodes that have a session at the store, or had one before an unfinished run stopped them."""
     earlier = service.record.get("sessions_seen", []) if service.record.unfinished else []
     now = [name for name, proof in seen_by(service).items() if proof["sessions"]]
     return [name for name in service.names if name in now or name in earlier]

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Where every service is now, from what the plan has read, and what its engineer types next."""
+"""The current state of every service, from what the plan has read, and the command to run next."""
 
 from __future__ import annotations
 
@@ -18,25 +18,26 @@ MUST_NOT_BE = (
     "store-reactivated", "config-mixed-active", "timelock-behind-backup", "bound-below-record", "bound-contradicted",
     "config-drifted", "config-other-timelock", "node-on-old-service",
 )  # fmt: skip
-"""Refusals that are states which must never be, not only reasons against a handover. The first that is there is what to
-look up."""
+"""Codes of states that must never occur, beyond blocking a handover. The status points to the first one found."""
 
 UNSEEN = ("inventory-service-unnamed", "inventory-empty")
-"""Refusals of the fleet by which nodes are in no line of it; the second where there is none at all."""
+"""Fleet refusals that mean nodes are missing from the status. The second counts only if no service is listed."""
 
 ELSEWHERE = "config-other-timelock"
-"""No alarm where that is one cluster by another list of its servers."""
+"""This code is no alarm if both server lists name the same cluster."""
 
 BEHIND = "timelock-behind-backup"
-"""No alarm where no client uses TimeLock, and the store was invalidated by hand, or is on its way back from a TimeLock
-that was lost."""
+"""This code is no alarm if no client uses TimeLock, and the store was invalidated by hand or is on its way back from a
+lost TimeLock.
+"""
 
 DIFFERENT = "config-nodes-disagree"
-"""Then only the store that one of the nodes names was looked at."""
+"""This code means that only the store named by one of the nodes was inspected."""
 
 VANISHED = ("bound-absent", "bound-ambiguous")
-"""An alarm where a node serves all the same: at its next start it would take what is empty for fresh, or find a number
-that was there before."""
+"""These codes are an alarm if a node still serves: at its next start it would treat an empty store as new, or read an
+old number.
+"""
 
 YES, NO, BETWEEN, UNKNOWN = "yes", "no", "in between", "?"
 NOT_CHECKED = "not checked"
@@ -53,18 +54,18 @@ CommandFor = Callable[[str], Optional[str]]
 
 
 def no_command(_do: str) -> str | None:
-    """For whoever does not know how the playbook was called."""
+    """The default for callers that do not know how the playbook was invoked."""
     return None
 
 
 def fleet_status(plan: dict, command_for: CommandFor = no_command) -> dict:
-    """``lines`` for a person, ``services`` by name, ``alarming`` (their names, and codes by which nodes are unseen).
+    """The status: ``lines`` of text, ``services`` by name, and ``alarming`` (service names, and codes from UNSEEN).
 
-    Where ``command_for`` gives the ``command`` to type for what is to be done, that stands in the lines.
+    The lines show the ``command`` to type, if ``command_for`` gives one.
 
-    Of a service: ``state`` and ``do``; its mode by ``configuration`` and by ``store``; ``timelock``, the counter of its
-    namespace, or why it is not known; whether these ``agree``; how many nodes are ``up``; ``lock``; ``last_run``;
-    ``codes`` of what was found, and whether that is ``alarming``.
+    Each service has ``state`` and ``do``; its mode by ``configuration`` and by ``store``; ``timelock``, the counter of
+    its namespace or why it is unknown; whether these ``agree``; how many nodes are ``up``; ``lock``; ``last_run``; the
+    ``codes`` of its findings, and whether they are ``alarming``.
     """
     services = {name: _status(service, len(plan["services"]) == 1) for name, service in plan["services"].items()}
     for now in services.values():
@@ -94,7 +95,7 @@ def _held(name: str, service: dict) -> list:
 
 
 def note_lines(services: Mapping) -> list:
-    """The notes on each service, as lines of text; those on TimeLock itself once for all."""
+    """The notes on each service, as lines of text. Notes on TimeLock itself appear only once."""
     notes = [(name, note) for name, service in services.items() for note in service["notes"]]
     of_timelock = dict.fromkeys(note for _name, note in notes if note.startswith(OF_TIMELOCK))
     return [f"{name}: note: {note}" for name, note in notes if note not in of_timelock] + list(of_timelock)
@@ -134,14 +135,14 @@ def _must_not_be(code: str, service: dict) -> bool:
 
 
 def _comes_from_a_lost_timelock(service: dict) -> bool:
-    """Whether a way back that did not end has a number in place of what TimeLock gave out."""
+    """Whether an unfinished way back has recorded a substitute for TimeLock's highest timestamp."""
     return service["resuming"] and bool(service["record"].get("highest_issued"))
 
 
 def _state(service: dict, wrong: list, codes: list, is_only: bool) -> tuple:
-    # What is wrong with the store says whether a node that is down may be started.
+    # Problems of the store come first: they decide whether a stopped node may be started.
     first = next((f"see {code}" for code in sorted(codes, key=lambda code: code == DOWN)), None)
-    # What did not end is ended whatever is refused of the others.
+    # --limit lets an unfinished run finish even if other services are refused.
     alone = "" if is_only else f" {_alone(service)}"
     if wrong:
         return "wrong", f"see {wrong[0]}"
@@ -167,12 +168,12 @@ def _state(service: dict, wrong: list, codes: list, is_only: bool) -> tuple:
 
 
 def _alone(service: dict) -> str:
-    """What keeps a playbook to this service: one that goes back, or renames, is for no other unless that is asked."""
+    """The --limit for this service: a way back or a rename must not touch other services unless asked to."""
     return f"--limit {','.join(service['nodes'])}"
 
 
 def _without_timelock(record: dict) -> str:
-    """What its operator has said of a TimeLock that is lost, which every run of that way back is told."""
+    """The operator's options for a lost TimeLock, which every run of that way back needs."""
     number = record.get("highest_issued")
     return f" -e timelock_lost=true -e timelock_highest_issued={number}" if number else ""
 
@@ -189,14 +190,14 @@ def _store(service: dict) -> str:
 
 
 def _counter(service: dict) -> str:
-    """A timestamp that was taken of the namespace; where none was, nobody knows what TimeLock would say."""
+    """The namespace's fresh timestamp. If none was taken, the counter is unknown and the text says why."""
     if service["fresh_timestamp"] is not None:
         return str(service["fresh_timestamp"])
     return {"free": "no namespace", "listed": NOT_CHECKED}.get(service["timelock"], service["timelock"])
 
 
 def _agree(service: dict, codes: list) -> str:
-    """Whether configurations, store and TimeLock say the same of where timestamps come from."""
+    """Whether configurations, store and TimeLock agree on the timestamp source."""
     modes = set(service["modes"].values())
     if service["resuming"]:
         return BETWEEN

@@ -31,7 +31,7 @@ def usable(service: Service, _course: Course) -> list:
 
 
 def odd_state(service: Service) -> Refusal | None:
-    """What speaks against the state of the store by itself."""
+    """A refusal for the store's state alone."""
     code = service.store.get("code")
     if not code or (repairing(service) and code == MISPLACED) or service.began_on_timelock:
         return None
@@ -58,9 +58,9 @@ def never_held_a_bound(service: Service, _course: Course) -> list:
 
 
 def taken_back_by_hand(service: Service, _course: Course) -> list:
-    """A refusal, or a note, where the record has the service on TimeLock, and the store is active under no node there.
+    """A refusal or a note if the record has the service on TimeLock, but the store is active and no node is there.
 
-    Whoever made the bound live by hand had to bring it above all that TimeLock gave out, as only that knows.
+    A bound made live by hand must be above all timestamps that TimeLock issued, and only TimeLock knows those.
     """
     on_record = service.record.get("outcome") and not service.record.left_embedded
     if service.state != ACTIVE or not on_record or service.record.unfinished or service.on_timelock:
@@ -91,9 +91,9 @@ def rights(service: Service, course: Course) -> list:
 
 
 def record_at_risk(service: Service, course: Course) -> list:
-    """A refusal where the record could be lost and the service not; a note where a run did not end.
+    """A refusal if the record could be lost while the service's data survives; only a note if a run is unfinished.
 
-    That run may have left nodes held, which need not wait for it.
+    That run may have left nodes held, and they need not wait for the fix.
     """
     risk = service.store.get("record_at_risk")
     if not risk or not course.changes_store:
@@ -102,13 +102,13 @@ def record_at_risk(service: Service, course: Course) -> list:
 
 
 def contradicted(service: Service, _course: Course) -> list:
-    """A refusal where something else that is known is above the bound.
+    """A refusal if another known number is above the bound.
 
-    The store may have come back older where the nodes are on TimeLock: that changes nothing for them.
+    A store restored to an older state is allowed if the nodes are on TimeLock, since it does not affect them.
     """
     if service.state is None:
         return []
-    # A bound that only looks like one of a way back is live, and below nothing that is known.
+    # A guarded bound outside a way back is live, so it must not be below any known number.
     live = {"state": ACTIVE} if service.store.get("guarded") and service.record.began != REVERSE else {}
     store, document = {**service.store, **live}, dict(service.record.document)
     wrong = contradiction(store, document, service.fresh_timestamp, service.lost_its_invalidation)

@@ -31,7 +31,7 @@ def own_namespaces(
 ) -> list:
     """The namespaces on ``servers`` (URLs) that records, stores or configurations show to be a service's own.
 
-    Not of a service that another run holds: it may be looking whether somebody takes timestamps.
+    A service held by another run is skipped: that run may be checking that nobody takes timestamps.
     """
     found: set = set()
     for name, members in services_of(nodes).items():
@@ -60,8 +60,8 @@ _INVALIDATE = EFFECTS["timestamp_invalidate"]
 def highest_known(service: Service) -> int | None:
     """The largest timestamp that the service may have been given; None where that cannot be told.
 
-    It is the backup, where the run on record has invalidated the store with every node held, and all are held by it
-    still. What store or record know besides must not be above, and no timestamp of TimeLock be on record.
+    It is the backup, if the recorded run has invalidated the store with every node held, and still holds them all. No
+    other number in store or record may be higher, and the record may have no timestamp from TimeLock.
     """
     store, record = service.store, service.record
     backup = store.get("backup")
@@ -85,9 +85,9 @@ def _invalidated(journal: list, names: list) -> bool:
 
 
 def _is_held_since(node: Node, epoch: int) -> bool:
-    """Whether the run with ``epoch`` holds ``node``, with its file for embedded timestamps, and none came after it.
+    """Whether the run with ``epoch`` holds ``node`` with its embedded configuration, and no later run has touched it.
 
-    And no run ever gave it a file for TimeLock.
+    The node must also never have got a file for TimeLock from any run.
     """
     if node.mode != HELD or node.own_mode == TIMELOCK:
         return False
@@ -98,7 +98,7 @@ def _is_held_since(node: Node, epoch: int) -> bool:
 
 
 def way_out(service: Service) -> list:
-    """A note on what to type where TimeLock does not answer, for a service that can do without its numbers."""
+    """A note with the command to run if TimeLock does not answer, for a service that can go back without it."""
     if highest_known(service) is None:
         return []
     return [
@@ -164,14 +164,14 @@ def _why_not_own(service: Service) -> str:
 
 
 def behind_store(service: Service) -> Refusal | None:
-    """What a fresh timestamp says against TimeLock, where one was asked for."""
+    """A refusal if TimeLock's fresh timestamp was requested, and is missing or too low."""
     fresh = service.timelock.asked(service.namespace)
     if not isinstance(fresh, int):
         return fresh
     unused = bool(repair_of(service)) and not any(node.runs_on_timelock for node in service.nodes)
     store, record = dict(service.store), dict(service.record.document)
     if service.renaming_to is not None and service.namespace == service.renaming_to:
-        # A number on record is one of the namespace that is left.
+        # The recorded numbers belong to the old namespace.
         record = {}
     else:
         store["corroboration"] = of_left_namespace(store["corroboration"], service.renamed)

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks of where the nodes take their timestamps from: all of a service must take them from one place."""
+"""Checks that all nodes of a service take their timestamps from the same source."""
 
 from __future__ import annotations
 
@@ -19,11 +19,11 @@ from .record_checks import forgotten_runs
 
 
 def not_restarted(service: Service, _course: Course) -> list:
-    """Refusals for nodes that run as they did before their file became one for TimeLock, over an invalidated store.
+    """Refusals for nodes not restarted since their file was switched to TimeLock, while the store is invalidated.
 
-    A process reads that file when it starts, and a client of TimeLock is connected to it. While the service is not done
-    that is not enough where the file is not the one that was switched in: a run proves each node before it starts the
-    next, and it could be connected for another reason.
+    A process reads the file at its start, and a TimeLock client has a connection to TimeLock. Until the service is
+    done, a connection counts only if the file is the one that was switched in: a run proves each node before it starts
+    the next, and the node could be connected for another reason.
     """
     if not service.invalidated:
         return []
@@ -41,18 +41,18 @@ RESTART = "Stop it now: it may issue timestamps from memory. When it is gone, st
 
 
 def _older_than_file(service: Service) -> list:
-    """The nodes whose process lives since before their file for TimeLock was last changed."""
+    """The nodes whose process started before their file for TimeLock was last changed."""
     switched = [node for node in service.read if node.mode == TIMELOCK]
     return [node for node in switched if node.running and node.process.older_than_file]
 
 
 def _is_connected(service: Service, node: Node) -> bool:
-    """Whether ``node`` is connected to a server; where a server's name cannot be resolved here, by its port alone."""
+    """Whether ``node`` is connected to a TimeLock server. Only the port is compared if a name does not resolve here."""
     for url in service.request.servers:
         try:
             server = parse_server(url)
         except ValueError:
-            return True  # nobody can tell; that it is no server is refused elsewhere
+            return True  # unknown; another check refuses the invalid URL
         endpoints = Endpoints(addresses_of(server.host), [server.port])
         if any(pair["remote"] in endpoints for pair in node.process.sockets):
             return True
@@ -62,7 +62,7 @@ def _is_connected(service: Service, node: Node) -> bool:
 def client_may_migrate(service: Service, _course: Course) -> list:
     """A node that was started to migrate its service itself may do so at any time.
 
-    None may run with its old configuration beside it.
+    No node may run with its old configuration meanwhile.
     """
     if service.state != ACTIVE or not service.record.client_may_migrate:
         return []
@@ -93,7 +93,7 @@ def live_beside_timelock(service: Service, _course: Course) -> list:
 
 
 def beside_timelock(service: Service, do: str | None = None) -> Refusal:
-    """What a live bound is beside nodes that are configured for TimeLock."""
+    """The refusal for a bound that is live while nodes are configured for TimeLock."""
     found = f"The bound of {service.name} is live, and {', '.join(service.on_timelock)} configured for TimeLock."
     return Refusal("config-mixed-active", found, do)
 
@@ -101,7 +101,7 @@ def beside_timelock(service: Service, do: str | None = None) -> Refusal:
 def active_under_timelock(service: Service, _course: Course) -> list:
     """Refusals for a store that is active although nodes are configured for TimeLock.
 
-    Where it has lost its invalidation the operator may say that nobody else is left.
+    If the store has lost its invalidation, the operator can declare that no other client is left.
     """
     if not _is_active_under_timelock(service):
         return []
@@ -114,7 +114,7 @@ def active_under_timelock(service: Service, _course: Course) -> list:
 
 
 def accepted_as_active(service: Service) -> list:
-    """What the operator has accepted of such a store. It is a state that must not be all the same."""
+    """The refusal that the operator has accepted for a store that lost its invalidation. The state is still wrong."""
     forward = service.request.direction == MIGRATE
     if not forward or not _is_active_under_timelock(service) or not service.lost_its_invalidation:
         return []
@@ -127,19 +127,19 @@ def _is_active_under_timelock(service: Service) -> bool:
 
 
 def _unaware(service: Service) -> list:
-    """The names of nodes that run as they did before their file became one for TimeLock."""
+    """The names of the nodes not restarted since their file was switched to TimeLock."""
     return [node.name for node in _older_than_file(service) if not _is_connected(service, node)]
 
 
 def _is_idle(service: Service) -> bool:
-    """Whether only such nodes run, and no run has brought any there: nobody need have used TimeLock."""
+    """Whether only unaware nodes run and no run has switched any node, so TimeLock may never have been used."""
     return [node.name for node in service.read if node.running] == _unaware(service) and service.no_run_switched
 
 
 def _not_restarted_on_active(service: Service, names: list) -> Refusal:
-    """Nodes that run as before their file for TimeLock came there, with the store active.
+    """The refusal for nodes not restarted since their file was switched to TimeLock, while the store is active.
 
-    Such a process may go on where TimeLock has given out nothing to the service, nor does now.
+    Such a process may keep running if TimeLock has issued no timestamp to the service, and issues none now.
     """
     found = f"{', '.join(names)} started before its file for TimeLock came there, and has no connection to it"
     if not service.no_run_switched:
@@ -150,10 +150,10 @@ def _not_restarted_on_active(service: Service, names: list) -> Refusal:
 
 
 def _active(service: Service) -> Refusal | None:
-    """What a store is that is active under nodes with files for TimeLock, and may have lost its invalidation.
+    """The refusal for an active store whose nodes have files for TimeLock. It may have lost its invalidation.
 
-    Unaware nodes use it as ever, and one that is down may never have started with its own file. Where no other runs,
-    and no run has brought them there, nothing tells that somebody has reactivated it.
+    Unaware nodes still use the store, and a stopped node may never have started with its current file. If no other node
+    runs and no run has switched them, nothing shows that the store was reactivated.
     """
     idle, unaware = _is_idle(service), _unaware(service)
     renamed = service.record.began == RENAME and not service.embedded
@@ -179,10 +179,9 @@ def _is_unknown_to_timelock(service: Service) -> bool:
 
 
 def _given_out_twice(service: Service) -> str | None:
-    """What to do where TimeLock gives out what the store has given out, or may have done so.
+    """The advice if TimeLock repeats, or may have repeated, timestamps that the store has issued.
 
-    That is where a run has left the bound live, and nothing tells of a later one. A store that somebody has reactivated
-    has an old bound.
+    That is possible if a run has left the bound live, and no later run is known. A reactivated store has an old bound.
     """
     left_live = service.record.left_embedded and service.no_run_switched
     if service.fresh_timestamp is None:
@@ -226,10 +225,10 @@ _WHETHER_IT_WAS_AHEAD = (
 
 
 def drifted(service: Service) -> list:
-    """Refusals for what must not be, whatever is to be done with the service: ``status`` alarms for them.
+    """Refusals for states that must never occur, whatever the run is to do. ``status`` raises an alarm for them.
 
-    An active store beside such nodes is one that somebody took back by hand: the checks say that, as of any bound that
-    is live. Where the store cannot be read, or tells nothing, nodes say by themselves what must not be.
+    If the nodes are switched back and the store is active, the service was taken back by hand: the checks report that,
+    as for any live bound. If the store is unreadable or inconclusive, the nodes alone are judged.
     """
     if service.live:
         return accepted_as_active(service) + _on_a_copy_of_before(service)
@@ -244,7 +243,7 @@ def drifted(service: Service) -> list:
 def _switched_back(nodes: Iterable[Node], do: str | None = None) -> list:
     """Refusals for nodes that were switched to TimeLock, and whose configuration leads elsewhere now.
 
-    A handover mends them, unless ``do`` says what does.
+    A handover repairs them, unless ``do`` gives other advice.
     """
     return [
         Refusal(
@@ -286,7 +285,7 @@ def _old_running(service: Service) -> list:
 
 
 def _on_both_sides(service: Service) -> list:
-    """A refusal where one node runs on TimeLock, a held one by its kept file, and another on its old configuration."""
+    """A refusal if one node runs on TimeLock and another on its old configuration. Held nodes count by kept file."""
     old = [node.name for node in service.nodes if node.runs_old]
     new = [node.name for node in service.nodes if node.runs_on_timelock]
     if not old or not new:
@@ -296,7 +295,7 @@ def _on_both_sides(service: Service) -> list:
 
 
 def _on_two_namespaces(service: Service) -> list:
-    """A refusal where nodes run on TimeLock with different namespaces: each gives out what the others gave out."""
+    """A refusal if nodes run on TimeLock with different namespaces, which repeat each other's timestamps."""
     running = {node.name: node.namespace for node in service.nodes if node.runs_on_timelock}
     if len(set(running.values())) < 2:
         return []

@@ -26,8 +26,10 @@ _GOOD = (MIGRATED, WOULD_MIGRATE, *_DONE.values(), *_WOULD.values(), LEFT_OUT, L
 
 
 def voice_of(service: dict, facts: Mapping) -> dict:
-    """What the coordinator of ``service`` has recorded of its end, from the ``facts`` of each host; with what another
-    node failed for, where the coordinator is lost."""
+    """The results that the coordinator of ``service`` has recorded, from the ``facts`` of each host.
+
+    If the coordinator is lost, another node's failure is included.
+    """
     own = facts[service["coordinator"]]
     voice = {name: own[name] for name in _RECORDED if name in own}
     failures = (facts[node].get("timelock_failure") for node in service["nodes"])
@@ -54,7 +56,7 @@ def outcome(plan: dict, voice: dict) -> str:
 def verdict(plan: dict, voices: dict, times: dict, check_mode: bool) -> dict:
     """The end of a run: ``services`` by name, ``lines`` for a person, ``not_migrated`` (names).
 
-    ``times`` are ``outage_seconds``, ``window_seconds`` and ``down_since`` of each service, where its journal tells.
+    ``times`` are ``outage_seconds``, ``window_seconds`` and ``down_since`` of each service, if the journal has them.
     """
     ends = {name: _end(service, voices[name], times.get(name, {})) for name, service in plan["services"].items()}
     for name, seconds in plan.get("expected", {}).get("outage_seconds", {}).items():
@@ -78,7 +80,7 @@ _LOST = (
 
 def _end(service: dict, voice: dict, times: dict) -> dict:
     failure, came = voice.get("timelock_failure"), outcome(service, voice)
-    # Who judges a service is silent only where Ansible has dropped it, which it does in no task but those.
+    # A coordinator is silent only if Ansible has dropped it, which happens only in the hooks that _LOST names.
     silent = came == FAILED and (not failure or voice.get("timelock_told_by_another"))
     lost = _LOST.format(service["coordinator"]) if silent else None
     return {
@@ -101,7 +103,7 @@ def _end(service: dict, voice: dict, times: dict) -> dict:
 
 
 _MAY_ACCEPT = ("timelock_invalidated", "timelock_restored", "timelock_after", "timelock_opened", "timelock_chosen")
-"""What wants a proof of each node, and goes without one for a reason."""
+"""The results of steps that need a proof for each node, but accept a reason instead."""
 
 _RECORDED = (
     "timelock_failure", "timelock_lock", "timelock_released", "timelock_left", "timelock_bound", *_MAY_ACCEPT,

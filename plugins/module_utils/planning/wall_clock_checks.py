@@ -2,12 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks of what clients write down by wall clock: that they use this very store, and that timestamps only rose.
+"""Checks of the timestamps that clients punch by wall clock: that clients use this store, and timestamps only rose.
 
-No configuration that was read counts for that. ``punches`` of a store is what operations.punch_look has seen: in
-``nodes`` for each that runs what was there last by its own clock, and in ``punches`` what was there last at times until
-``now``, in their order. ``bound_written`` is when the live bound was, where the store tells that, and ``unread`` why
-nobody could look.
+A configuration is no evidence for either. A store's ``punches`` is the result of operations.fleet_plan.punch_look. In
+it, ``nodes`` has the latest punch by each running node's clock, and ``punches`` the latest at sample times up to
+``now``, in order. ``bound_written`` is when the live bound was written, if the store reports that. ``unread`` is why
+the look failed.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from ..refusal import Refusal
 from .facts import EMBEDDED_MODES, MOVES, Course, Node, Service
 
 WHEN_IDLE_SINCE = (0, 158, 6)
-"""From here on a client writes a timestamp down whether it gave out any or not (release notes)."""
+"""From this version on, a client punches a timestamp even while it is idle (release notes)."""
 
 _INTERVAL = 60_000
 _MINUTE = 60_000
@@ -30,7 +30,7 @@ _LONGEST_LOOK = 15 * _MINUTE
 
 
 def uses_this_store(service: Service, course: Course) -> list:
-    """A refusal where a node would have to have written something here, and did not. What nobody can tell is a note."""
+    """A refusal if a node should have written to this store and did not; a note if that cannot be determined."""
     if course.todo not in MOVES or "punches" not in service.store:
         return []
     silent = _silent(service)
@@ -57,7 +57,7 @@ _FIND_IT = (
 def why_unseen(service: Service) -> str | None:
     """Why nobody can tell whether the running service writes to the store that was read, as a sentence.
 
-    None where that was seen, or no store was read.
+    Returns None if a write was seen, or no store was read.
     """
     look, running = service.store.get("punches"), _running(service)
     if look is None:
@@ -109,7 +109,7 @@ def _excuse(service: Service, node: Node) -> str | None:
 
 
 def _interval(node: Node) -> int | None:
-    """How many milliseconds lie between two of its timestamps; None where its configuration does not tell in digits."""
+    """The node's punch interval in milliseconds; None if the configured value is not decimal digits."""
     said = node.config.get("punch_interval")
     if said is None:
         return _INTERVAL
@@ -117,7 +117,7 @@ def _interval(node: Node) -> int | None:
 
 
 def _patience(node: Node) -> int:
-    """For how many milliseconds there may be nothing new. What could not be written is tried again the next time."""
+    """The milliseconds that may pass without a new punch. A failed write is retried at the next interval."""
     return 2 * (_interval(node) or _INTERVAL) + _SLACK
 
 
@@ -126,13 +126,13 @@ def _clock(node: Node) -> int:
 
 
 def _runs_for(node: Node) -> float:
-    """Since how many milliseconds its process lives."""
+    """The age of the node's process in milliseconds."""
     started = node.probe["process"].get("started_at")
     return 0 if started is None else _clock(node) - started * 1000
 
 
 def _bound_was_written(service: Service) -> bool:
-    """Whether the live bound was written since the service runs, as an embedded one does with its first timestamp."""
+    """Whether the live bound was written since the service started, as happens at the first embedded timestamp."""
     written = service.store["punches"].get("bound_written")
     embedded = [node for node in _running(service) if node.mode in EMBEDDED_MODES]
     return bool(written and embedded) and written >= min(_clock(node) - _runs_for(node) for node in embedded)
@@ -141,8 +141,8 @@ def _bound_was_written(service: Service) -> bool:
 def timestamps_rose(service: Service, _course: Course) -> list:
     """A refusal where clients on TimeLock get smaller timestamps than the service had before.
 
-    A run may have moved the service by another table than its own, whose number was too small. The record of such a run
-    lies beside that table.
+    A run may have migrated the service from the wrong table, whose bound was too small. That run's record is stored
+    beside that table.
     """
     found, elsewhere = [], service.store.get("elsewhere") or []
     fall = _fall_until_now(service) if any(node.runs_on_timelock for node in service.nodes) else None
@@ -157,7 +157,7 @@ def timestamps_rose(service: Service, _course: Course) -> list:
 
 
 def _fall_until_now(service: Service) -> tuple[Mapping, Mapping] | None:
-    """What was written down last, where something before was larger, and that: the larger one first."""
+    """(earlier punch, latest punch) if an earlier punch has a larger timestamp than the latest."""
     punches = (service.store.get("punches") or {}).get("punches") or []
     for before in punches[:-1]:
         if before["timestamp"] > punches[-1]["timestamp"] and punches[-1]["at"] - before["at"] > _SLACK:
@@ -173,7 +173,7 @@ def _words(before: Mapping, after: Mapping) -> str:
 
 
 def history(service: Service, _course: Course) -> list:
-    """A note on what was written down in the time that was asked for, unless timestamps went back in it."""
+    """A note on the punches in the requested period, unless timestamps went back in it."""
     look = service.store.get("punches")
     if not look or not look["hours"] or went_back(service) or _fall_until_now(service):
         return []
@@ -189,9 +189,9 @@ def history(service: Service, _course: Course) -> list:
 
 
 def went_back(service: Service) -> list:
-    """A refusal where a smaller timestamp was written down after a larger one, in the time that was asked for.
+    """A refusal if a smaller timestamp was punched after a larger one in the requested period.
 
-    What a wrong clock has dated looks like that as well.
+    Punches dated by a wrong clock look the same.
     """
     look, highest = service.store.get("punches"), None
     if not look or not look["hours"] or _clocks_that_are_off(service) or _fall_until_now(service):
@@ -205,7 +205,7 @@ def went_back(service: Service) -> list:
 
 
 def _clocks_that_are_off(service: Service) -> list:
-    """The names of nodes whose clock is not ours."""
+    """The names of the nodes whose clock differs from this machine's."""
     now = service.store["punches"]["now"]
     return [node.name for node in _running(service) if not -_LONGEST_LOOK < _clock(node) - now < _MINUTE]
 

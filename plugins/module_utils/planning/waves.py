@@ -14,7 +14,7 @@ NO_HOST = "all:!all"
 
 
 def sizes_of(said: list | int | str) -> list:
-    """The numbers of services a wave; with -e they may come as text, such as "1,5". Raises ValueError."""
+    """The number of services in each wave. With -e the numbers may come as text, such as "1,5". Raises ValueError."""
     parts = said.strip("[] ").split(",") if isinstance(said, str) else said if isinstance(said, list) else [said]
     sizes = [int(part) if str(part).strip().isdecimal() else 0 for part in parts]
     if not sizes or min(sizes) < 1:
@@ -25,12 +25,12 @@ def sizes_of(said: list | int | str) -> list:
 def waves(services: dict, per_wave: list | int | str, side_by_side: int = 1, forks: int | None = None) -> dict:
     """The hosts in the ``order`` of the play, whole services together, and the ``sizes`` of its batches in hosts.
 
-    ``services`` are plans by name; ``per_wave`` counts services, and its last number holds for all later waves, as with
-    Ansible's serial. ``widest`` is how many nodes are to stop at once. Raises ValueError for a wave of no service.
+    ``services`` are plans by name. ``per_wave`` counts services, and its last number holds for all later waves, as with
+    Ansible's serial. ``widest`` is how many nodes are to stop at once. Raises ValueError for an empty wave.
 
-    ``side_by_side``: how many services may have a play of their own ``at_once``; 0 is one for each processor, and never
-    are there more than ``forks``. With more than one, a service's first host stands for it, and all that the waves
-    before the last number leave is one.
+    ``side_by_side`` is how many services may have their own play ``at_once``, capped by ``forks``; 0 means one per
+    processor. With more than one, each service is represented by its first host, and the last wave of ``per_wave``
+    takes all remaining services.
     """
     sizes = sizes_of(per_wave)
     moving = [plan["nodes"] for plan in services.values() if plan["todo"] in MOVES]
@@ -51,5 +51,5 @@ def waves(services: dict, per_wave: list | int | str, side_by_side: int = 1, for
 
 
 def processors() -> int:
-    """Those that this process may use."""
+    """The number of processors that this process may use."""
     return len(os.sched_getaffinity(0))

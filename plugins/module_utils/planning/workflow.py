@@ -15,7 +15,7 @@ from .facts import MIGRATE
 from .kept_plan import parse_plan
 
 JOB = "timelock_workflow_job"
-"""The variable that tells a job the ``plan`` by its run, and its own ``services``."""
+"""The variable that gives a job the run id of its ``plan``, and its own ``services``."""
 
 DESCRIPTION = "Made by atlasdb.timelock.awx_workflow, which replaces its nodes."
 
@@ -39,7 +39,7 @@ def read_plan(path: str) -> dict:
 
 
 def workflow(plan: Mapping, settings: Mapping) -> dict:
-    """The ``nodes`` as awx.awx.workflow_job_template takes them, and ``lines`` that tell of them.
+    """The ``nodes`` as awx.awx.workflow_job_template takes them, and ``lines`` that describe them.
 
     A round of nodes begins when the whole round before it has succeeded. ``settings`` are the options of the role
     timelock_workflow, without its prefix. Raises Refusal ``inventory-vars-invalid``.
@@ -62,7 +62,7 @@ def workflow(plan: Mapping, settings: Mapping) -> dict:
 
 
 def _canary(said: list | str, moving: list) -> list:
-    """The services that are named, with -e perhaps as text with commas; else the first."""
+    """The named canary services, or else the first service. With -e the names may come as comma-separated text."""
     named = {str(name).strip() for name in (said if isinstance(said, list) else str(said or "").split(","))} - {""}
     if unknown := sorted(named.difference(moving)):
         found = f"timelock_workflow_canary names {', '.join(unknown)}, which the plan does not move."
@@ -117,7 +117,7 @@ def require_usable(found: Mapping, settings: Mapping) -> None:
 
 
 def is_there(nodes: list, found: Mapping) -> bool:
-    """Whether the controller's ``nodes`` are just these, and linked in just this way."""
+    """Whether the workflow ``found`` on the controller has exactly these ``nodes``, with the same links."""
     names = {node["id"]: node["identifier"] for node in found["nodes"]}
     wanted = {node["identifier"]: node for node in nodes}
 
@@ -135,7 +135,8 @@ def is_there(nodes: list, found: Mapping) -> bool:
 def refuse_job(job: object, kept: Mapping | None, services: Iterable[str]) -> Refusal | None:
     """The Refusal of a workflow's ``job`` whose ``kept`` plan or whose ``services`` are not the workflow's.
 
-    A run's own plan, to which it holds each service at its turn, is of no ``kind``, and has passed here.
+    A run's own plan, which each service is compared with at its turn, has no ``kind`` and has already passed this
+    check.
     """
     if job is None or (kept and "kind" not in kept):
         return None

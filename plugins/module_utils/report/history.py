@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a run did to a service, and what it saw of it, from the run's journal."""
+"""A run's effects on a service and its observations, from the run's journal."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def history(lines: list, service: str) -> dict:
 
 
 def _steps(lines: list) -> list:
-    """Each step with when it ``began`` and ``ended``, as far as anything was done or looked at in it."""
+    """The steps that had an effect or a look, each with the times when it ``began`` and ``ended``."""
     steps: dict = {}
     for line in lines:
         ended = datetime.fromisoformat(line["time"])
@@ -50,7 +50,7 @@ def _steps(lines: list) -> list:
 
 
 def _numbers(lines: list) -> list:
-    """Every bound, kept bound and fresh timestamp that was seen, as decimal text, with when, and in which step."""
+    """Every bound, backup and fresh timestamp that was seen, as decimal text, with its time and step."""
     seen: list = []
     begun = {}
     for line in lines:
@@ -61,7 +61,7 @@ def _numbers(lines: list) -> list:
         before = line.get("before")
         if effect == journal.EFFECTS["timelock_fast_forward"]:
             before = {"fresh_timestamp": before}
-        # What an effect found is no younger than its begin.
+        # The state that an effect found is dated at the effect's start.
         for state, when in ((before, begun.get(effect, time)), (line, time), (line.get("after"), time)):
             if isinstance(state, dict):
                 seen += [(when, line["step"], what, state.get(key)) for key, what in _NUMBERS.items()]
@@ -73,14 +73,17 @@ def _numbers(lines: list) -> list:
 
 
 def _witnesses(lines: list) -> list:
-    """What else the store held when TS was read, which must be at or below it."""
+    """The store's other numbers when TS was read, which must be at or below TS."""
     reads = [line["corroboration"] for line in lines if line["step"] == "read" and "corroboration" in line]
     return [{**one, "number": str(one["number"])} for one in (reads[-1] if reads else [])]
 
 
 def _proofs(lines: list) -> list:
-    """Every proof: ``time``: when it was told; ``taken``: from when its age counts; ``before``: what was seen then;
-    ``started``: of a node that was to serve, whether it was started for that."""
+    """Every proof in the journal.
+
+    ``time`` is when it was logged, ``taken`` when its age starts, and ``before`` what the probe saw beforehand.
+    ``started`` says whether a node that had to serve was started for that.
+    """
     return [
         {"time": line["time"], "step": line["step"], **_proof(line, proof)}
         for line in lines

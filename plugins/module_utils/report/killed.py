@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a report wants of a run that was killed, and so gave no verdict: all of it stands in its journal."""
+"""Rebuilds a report's input from the journal of a run that was killed before its verdict."""
 
 from __future__ import annotations
 
@@ -20,8 +20,10 @@ _SETTINGS = ("playbook", "server_version", "validate_certs")
 
 
 def without_report(directory: str) -> list[str]:
-    """The runs with a journal in ``directory``, and no report; none where there is no such folder, or it is another
-    user's, whose runs are not for this one to tell of."""
+    """The runs with a journal but no report in ``directory``.
+
+    The list is empty if the folder is missing or belongs to another user, whose runs this user should not report.
+    """
     try:
         files = set(os.listdir(directory))
     except OSError:
@@ -31,8 +33,10 @@ def without_report(directory: str) -> list[str]:
 
 
 def is_over(lines: list) -> bool:
-    """Whether a run has ended: its process is gone, or, where nobody can tell, it has written nothing for long.
-    Services that move side by side have a process each."""
+    """Whether a run has ended: its process is gone or, if that is unknown, it has written nothing for a long time.
+
+    Services that move side by side have a process each.
+    """
     if not lines:
         return False
     holders = [line["holder"] for line in lines if line.get("holder")]
@@ -41,10 +45,10 @@ def is_over(lines: list) -> bool:
 
 
 def told_by(lines: list) -> dict | None:
-    """``plan``, ``verdict`` and the settings of the run, as ``handover_report`` takes them, with when it ``ended`` and
-    who it was ``of``. It tells of the services that the run had begun.
+    """The run's ``plan``, ``verdict`` and settings for ``handover_report``, when it ``ended``, and its user in ``of``.
 
-    None where the ``lines`` have no plan, as of a run that came to no service, or of an earlier version.
+    The result covers the services that the run had begun. It is None if the ``lines`` have no plan, because the run
+    reached no service or an earlier version wrote them.
     """
     planned = [line for line in lines if "plan" in line]
     if not planned:

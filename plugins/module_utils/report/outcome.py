@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""How a run ended for a service, by what its journal says that was done and seen."""
+"""How a run ended for a service, according to the effects and looks in its journal."""
 
 from __future__ import annotations
 
@@ -17,16 +17,16 @@ from ..steps import PUT_BACK, STOPS, steps_of, way_of
 
 _DONE = (journal.CHANGED, journal.UNCHANGED)
 _OUTCOMES = {"report": MIGRATED, "reverse_report": REVERSED, "rename_report": RENAMED}
-"""What a service is that has come to the end of its last step."""
+"""The outcome of a service that has completed its last step, by that step's name."""
 
 
 def ended(lines: list, plan: dict) -> dict:
     """``outcome``, ``ts``, ``fresh_before_start``, ``outage_seconds``, ``window_seconds`` and ``down_since``, as far as
     ``lines`` tell.
 
-    ``plan`` is the service's. Nothing of one of which they tell no effect. It has ended well whose last effect, the end
-    written into the record, was made. That one failed is said only where it was put back, or its last effect is not
-    known to be made: a line that is missing may be one that could not be written.
+    ``plan`` is the service's. The result is empty if the journal has no effect on the service. A service has succeeded
+    if its last effect, recording the outcome, was done. It counts as failed only if it was put back, or its last effect
+    is not known to be done: a line may be missing only because it could not be written.
     """
     own = [line for line in lines if line["service"] == plan["service"]]
     effects = [line for line in own if "effect" in line]
@@ -54,8 +54,10 @@ def ended(lines: list, plan: dict) -> dict:
 
 
 def left_down(lines: list) -> dict:
-    """For each service of which a run that said nothing at its end has left nodes down, or held: their names, and since
-    when, None where that was before this run."""
+    """The nodes that a run without a verdict has left down or held, by service.
+
+    ``since`` is when they went down, or None if that was before this run.
+    """
     down: dict = {}
     for line in lines:
         nodes = down.setdefault(line["service"], {})
@@ -72,21 +74,23 @@ def left_down(lines: list) -> dict:
 
 
 def _is_up(line: dict) -> bool:
-    """Whether a line tells that its node serves, or is as it was."""
+    """Whether a line shows that its node serves, or was put back."""
     done = line.get("effect") == journal.EFFECTS["node_online"] and line["came"] in _DONE
     return done and (SERVING in _proofs(line) or line["step"] == PUT_BACK)
 
 
 def began_earlier(effects: list) -> bool:
-    """Whether the service's outage is longer than this run: one of its nodes was held and stopped before, as the first
-    look at it tells. There may be another."""
+    """Whether the service's outage began before this run, because a node was already held and stopped.
+
+    A run may look at a node more than once, so only the first look counts.
+    """
     ends = [one for one in effects if one["came"] != journal.BEGUN and one["step"] in STOPS]
     stops = [one for one in ends if one.get("effect") == journal.EFFECTS["node_offline"]]
     return journal.UNCHANGED in {one["node"]: one["came"] for one in reversed(stops)}.values()
 
 
 def _at(lines: list, step: str, module: str, came: tuple) -> list:
-    """When an effect of the step came out so, in the order of time."""
+    """The times, in order, at which the effect of ``module`` in ``step`` had an outcome in ``came``."""
     effect = journal.EFFECTS[module]
     return [
         line["time"] for line in lines if (line["step"], line.get("effect")) == (step, effect) and line["came"] in came

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What was not checked of a service, although somebody who reads that all went well may think so."""
+"""The checks that were not made for a service, although the reader of a successful report may assume them."""
 
 from __future__ import annotations
 
@@ -22,9 +22,10 @@ UNPROVABLE = (
 
 
 def unchecked(plan: dict, end: dict, servers: list, settings: dict) -> list:
-    """Sentences. ``plan`` is the service's, ``end`` its end with its history, ``servers`` TimeLock's URLs.
+    """The omitted checks, as sentences.
 
-    ``settings``: ``server_version`` (TimeLock's, or None) and ``validate_certs``.
+    ``plan`` is the service's plan, ``end`` its outcome with its history, and ``servers`` TimeLock's URLs. ``settings``
+    has ``server_version`` (TimeLock's, or None) and ``validate_certs``.
     """
     if not end["steps"]:
         touched = end["outcome"] in (MIGRATED, REVERSED, RENAMED, FAILED) and not end["already"]
