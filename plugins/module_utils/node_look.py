@@ -110,7 +110,7 @@ class NodeConfig:
 
         With ``new_list`` only the list of servers changes.
         """
-        said = self._word_of_operator()
+        said = {**self._word_of_operator(), "names": self._names}
         if new_list:
             servers = self._options["timelock"]["servers"]
             about = {"version": self.version, "java_options": self._java_options, **self._where(), **said}
@@ -127,7 +127,7 @@ class NodeConfig:
             **self._where(),
         }
         if embedded:
-            return to_embedded(self.install, self.runtime, self.former, **about)
+            return to_embedded(self.install, self.runtime, self.former, names=self._names, **about)
         if self._rendered is None:
             return to_timelock(self.install, self.runtime, names=self._names, **about)
         about["harmless_keys"] = said["harmless_keys"]

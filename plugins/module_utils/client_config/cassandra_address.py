@@ -93,7 +93,7 @@ def cassandra_address(
         "verify_names": wants_all_verified(overrides) or names or False,
     }
     called = {"user": "username", "thrift_port": "servers", "port": "servers"}
-    return OPTIONS.address(said, overrides, tuple(_judged(block, servers, version)), called)
+    return OPTIONS.address(block, said, overrides, tuple(_judged(block, servers, version)), called)
 
 
 def _servers(block: Mapping, runtime: Mapping | None, version: str | None) -> _Servers:

@@ -13,7 +13,7 @@ import re
 from dataclasses import dataclass, field
 from urllib.parse import unquote_plus
 
-from .documents import Mapping, Scalar, is_null
+from .documents import Mapping, Scalar, at, is_null
 from .known_keys import IN_URL_ALONE, PARAMETERS, Objection, Refused, objection, objections_to
 from .store_settings import PLACEHOLDER, Problem, is_unresolved, told, told_number, unresolved
 from .values import mapping_of, text_read
@@ -205,7 +205,7 @@ def _login(connection: Mapping, runtime: Mapping | None, properties: dict[str, S
         return {name: Setting(own[name].key, Problem("config-invalid", found, _GIVE_LOGIN)) for name in own}
     if newer not in (None, password):
         return own
-    found = "hikariProperties replaces dbLogin and dbPassword, and has no"
+    found = f"hikariProperties{at(connection.get('hikariProperties'))} replaces dbLogin and dbPassword, and has no"
     missing = [name for name in own if name not in properties]
     return {
         name: Setting(own[name].key, Problem("config-invalid", f"{found} {name}.", _GIVE_LOGIN)) for name in missing

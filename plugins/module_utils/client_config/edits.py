@@ -65,7 +65,11 @@ def edited(plan: Plan) -> str:
             edits += [_block_removal(document, entry) for entry in gone]
     for mapping in _unique(plan.added):
         new = {key: value for owner, key, value in plan.added if owner is mapping}
-        edits.append((_flow_addition if mapping.flow else _block_addition)(document, mapping, new))
+        if mapping.flow:
+            stays = sum(owner is mapping for owner, _entry in plan.removed) < len(mapping.entries)
+            edits.append(_flow_addition(document, mapping, new, stays))
+        else:
+            edits.append(_block_addition(document, mapping, new))
     for mapping, entry, value in plan.filled:
         edits += _filling(document, mapping, entry, value)
     if plan.appended:
@@ -162,12 +166,12 @@ def _flow_removal(document: Document, entry: Entry) -> tuple:
     return start, end, ""
 
 
-def _flow_addition(document: Document, mapping: Mapping, new: dict) -> tuple:
+def _flow_addition(document: Document, mapping: Mapping, new: dict, a_key_stays: bool) -> tuple:
     brace = _PROPERTIES_AND_BRACE.match(document.text, mapping.start)
     if not brace:
         raise unsafe(f"a block does not begin with a brace ({mapping.place}).")
     pairs = [f"{flow(key)}: {flow(value)}" for key, value in new.items()]
-    if not mapping.entries:
+    if not a_key_stays:
         return brace.end(), brace.end(), ", ".join(pairs)
     first = mapping.entries[0].key.start
     between = document.text[brace.end() : first]

@@ -87,7 +87,7 @@ def objections(block: Mapping, keys: Keys, version: str | None, path: str = "") 
         entry = block.entry(name)
         value = resolved(entry.value) if entry else None
         if name in keys.followed and isinstance(value, Scalar) and is_null(value) and _is_text(value, version):
-            found = f"{path}{name} is {value.value}, which AtlasDB takes for a text before 0.107.0."
+            found = f"{path}{name} is {value.value}, which AtlasDB takes for a text before 0.107.0{at(value)}."
             yield Objection(f"{path}{name}", Problem("config-invalid", found, _LEAVE_IT_OUT))
         inner = keys.inner(name, value) if isinstance(value, Mapping) else None
         if isinstance(value, Mapping) and inner is not None:
@@ -105,14 +105,14 @@ def objections_to(
     """Objections to the key ``names`` alone. ``block`` is the mapping that holds them, if any."""
     for name in names:
         key = path + name
+        entry = block.entry(name) if block else None
+        place = at(entry.key) if entry else ""
         if name == "<<":
-            found = f"The configuration has {key}, and AtlasDB does not merge what it stands for."
+            found = f"The configuration has {key}, and AtlasDB does not merge what it stands for{place}."
             yield Objection(key, Problem("config-invalid", found, _WRITE_THEM_DOWN))
         elif name in keys.refused:
             yield objection(key, keys.refused[name])
         elif keys.is_closed and name not in keys.followed and name not in keys.ignored:
-            entry = block.entry(name) if block else None
-            place = at(entry.key) if entry else ""
             found = f"The configuration has {key}, a key that the collection does not know{place}."
             do = f"Correct its name. If the key decides neither store nor namespace, put {key} into {VARIABLE}."
             yield Objection(key, Problem("config-invalid", found, do))

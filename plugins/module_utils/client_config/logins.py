@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 
 from ..refusal import Refusal
 from .blocks import Block
-from .documents import Mapping
+from .documents import Mapping, at
 from .driver_settings import PATH, DriverSettings, driver_settings
 from .plans import Plan
 from .store_settings import Problem, is_unresolved, told
@@ -60,7 +60,7 @@ def put_login(install: Plan, block: Block, runtime: Plan | None, runtime_block: 
     name, login, password = _PLACES.get(text_of(kvs.node, "type", "keyValueService") or "", (None, None, None))
     inner = _inner(kvs, name) if name else None
     if inner is None or inner.node.get(login) is None:
-        raise Refusal("config-invalid", f"{kvs.pointer} has no login that the new one could replace.")
+        raise Refusal("config-invalid", f"{kvs.pointer} has no login that the new one could replace{at(kvs.node)}.")
     of_runtime = _inner(runtime_block, "keyValueService") if runtime_block and runtime_block.node else None
     secret_at = of_runtime if of_runtime and of_runtime.node.get(password) is not None else inner
     there = told(inner.node, login, name), told(secret_at.node, password, name)

@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from ..timelock.namespace import why_illegal
-from .documents import Mapping
+from .documents import Mapping, at
 from .store_settings import NAMESPACE, Problem, is_unresolved, told, unresolved
 from .values import flag_of, mapping_of, text_of
 
@@ -60,7 +60,7 @@ def namespace_of(install: Mapping, overrides: dict | None = None) -> Namespace:
     client = _resolved(timelock, "client", "timelock", given) if timelock else None
     name = _first(written, client, of_store)
     if name is None:
-        name = Problem("config-invalid", "Neither namespace nor keyspace, dbName or sid is set.")
+        name = Problem("config-invalid", f"Neither namespace nor keyspace, dbName or sid is set{at(install)}.")
     if isinstance(name, Problem):
         return Namespace(None, False, [name])
     problems: list[Problem] = []

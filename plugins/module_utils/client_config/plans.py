@@ -94,9 +94,8 @@ class Plan:
             self.filled.append((mapping, entry, value))
 
     def _may_change(self, block: Block, mapping: Mapping) -> None:
-        used = {alias.anchor for alias in self.document.aliases}
-        for node in [*block.above, mapping]:
-            if node.anchor in used:
+        for node in (alias.target for alias in self.document.aliases):
+            if node.start <= mapping.start and mapping.end <= node.end:
                 raise unsafe(f"{block.pointer} is under the anchor &{node.anchor}, used elsewhere too{at(node)}.")
         if mapping.entry("<<"):
             raise unsafe(f"{block.pointer} merges other keys in with <<{at(mapping)}.")

@@ -83,7 +83,7 @@ def postgres_address(
         for option, name in _PARAMETERS.items()
         if name in settings.parameters
     }
-    return OPTIONS.address(said, overrides, objections, {**called, "table_prefix": "tablePrefix"})
+    return OPTIONS.address(connection, said, overrides, objections, {**called, "table_prefix": "tablePrefix"})
 
 
 def _server(settings: DriverSettings, given: dict) -> dict:

@@ -29,7 +29,7 @@ REMOTE = "remote"
 TIMELOCK = "timelock"
 HELD = "held"
 
-RUNTIME_FILE = "The runtime file"
+FILE_NAMES = ("The file", "The runtime file")
 
 
 @dataclass(frozen=True)
@@ -104,7 +104,7 @@ def read_config(
     version: str | None = None,
     harmless_keys: Collection[str] = (),
     java_options: Collection[str] = (),
-    names: tuple[str, str] = ("The file", RUNTIME_FILE),
+    names: tuple[str, str] = FILE_NAMES,
 ) -> ClientConfig:
     """What the files of one node say. Never raises for what a file holds: see ``problems``.
 
@@ -157,7 +157,7 @@ def _read(
     found["mode"] = _mode(found, install, runtime, version)
     kvs = mapping_of(install, "keyValueService", "keyValueService")
     if kvs is None:
-        raise Refusal("config-invalid", f"The AtlasDB block at {block.pointer} has no keyValueService.")
+        raise Refusal("config-invalid", f"The AtlasDB block at {block.pointer} has no keyValueService{at(block.node)}.")
     found["store"] = text_of(kvs, "type", "keyValueService")
     of_runtime = mapping_of(runtime, "keyValueService", "the runtime keyValueService") if runtime else None
     found["login"] = login_of(kvs, of_runtime)

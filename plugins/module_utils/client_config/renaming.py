@@ -11,12 +11,12 @@ from collections.abc import Collection
 from ..refusal import Refusal
 from ..timelock.namespace import why_illegal
 from .blocks import find_install
-from .documents import parse
+from .documents import Document, parse
 from .edits import edited
 from .namespaces import OVERRIDE
 from .plans import Plan, unsafe
 from .proofs import proved
-from .reading import TIMELOCK, read_config
+from .reading import FILE_NAMES, TIMELOCK, read_config
 from .transform import Transformed, diff
 from .values import flag_of, mapping_of
 from .versions import parse_version
@@ -38,6 +38,7 @@ def to_namespace(
     runtime_root: str | None = None,
     overrides: dict | None = None,
     harmless_keys: Collection[str] = (),
+    names: tuple[str, str] = FILE_NAMES,
 ) -> Transformed:
     """The files of a node on TimeLock with ``namespace`` as its namespace there, and the same key-value service.
 
@@ -62,7 +63,7 @@ def to_namespace(
     numbers = parse_version(version)
     if numbers < NAMESPACE_SINCE:
         raise Refusal("config-client-too-old", f"AtlasDB {version} has no namespace in its configuration.")
-    plan = _planned(install_text, root, namespace, before.store, numbers)
+    plan = _planned(parse(install_text, names[0]), root, namespace, before.store, numbers)
     text = edited(plan)
     after = proved(plan, text)
     _require_same_store(before, read_config(text, runtime_text, **where), namespace)
@@ -70,8 +71,7 @@ def to_namespace(
     return Transformed(text, runtime_text, ["install"], diff("install", plan.document, after), summary)
 
 
-def _planned(install_text: str, root: str | None, namespace: str, store: str | None, version: tuple) -> Plan:
-    document = parse(install_text)
+def _planned(document: Document, root: str | None, namespace: str, store: str | None, version: tuple) -> Plan:
     plan, block = Plan(document), find_install(document, root)
     kvs = mapping_of(block.node, "keyValueService", "keyValueService")
     timelock = mapping_of(block.node, "timelock", "timelock")

@@ -15,7 +15,7 @@ from .edits import Unquoted, edited
 from .logins import NewLogin, login_of
 from .plans import Plan, unsafe
 from .proofs import proved
-from .reading import EMBEDDED, LEADER, RUNTIME_FILE, TIMELOCK, read_config
+from .reading import EMBEDDED, FILE_NAMES, LEADER, TIMELOCK, read_config
 from .transform import EMBEDDED_BLOCKS, TimelockBlock, Transformed, diff, to_timelock
 from .values import is_typed, mapping_of
 
@@ -39,6 +39,7 @@ def to_embedded(
     runtime_root: str | None = None,
     login: NewLogin | None = None,
     overrides: dict | None = None,
+    names: tuple[str, str] = FILE_NAMES,
 ) -> Transformed:
     """The files of a node without TimeLock, and with the embedded timestamp settings of the ``former`` files.
 
@@ -55,7 +56,7 @@ def to_embedded(
         login = None
     about = {**where, "version": version, "timelock": timelock, "login": login, "overrides": overrides}
     install, runtime = _former_files(install_text, runtime_text, former, about) or _edited_files(
-        install_text, runtime_text, former, where
+        install_text, runtime_text, former, where, names
     )
     if login and _login(install, root) == login.username:
         raise unsafe(f"other parts have changed since the migration, so its login {login.username} would stay.")
@@ -85,10 +86,10 @@ def _former_files(install_text, runtime_text, former, about: dict) -> tuple | No
     return (former.install, runtime) if is_it else None
 
 
-def _edited_files(install_text, runtime_text, former: Former | None, where: dict) -> tuple:
-    document = parse(install_text)
+def _edited_files(install_text, runtime_text, former: Former | None, where: dict, names: tuple[str, str]) -> tuple:
+    document = parse(install_text, names[0])
     install = Plan(document)
-    runtime = Plan(parse(runtime_text, RUNTIME_FILE)) if runtime_text is not None else None
+    runtime = Plan(parse(runtime_text, names[1])) if runtime_text is not None else None
     block = find_install(document, where["root"])
     if block.node.entry("timelock"):
         install.remove(block, "timelock")

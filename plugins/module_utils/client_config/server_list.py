@@ -15,7 +15,7 @@ from .documents import Document, parse
 from .edits import edited
 from .plans import Plan, unsafe
 from .proofs import proved
-from .reading import RUNTIME_FILE, TIMELOCK, ClientConfig, read_config
+from .reading import FILE_NAMES, TIMELOCK, ClientConfig, read_config
 from .transform import Transformed, diff
 from .values import mapping_of, texts_of
 
@@ -27,6 +27,7 @@ def to_servers(
     *,
     root: str | None = None,
     runtime_root: str | None = None,
+    names: tuple[str, str] = FILE_NAMES,
     **said: Any,
 ) -> Transformed:
     """The files with every list of TimeLock servers replaced by ``servers``, and otherwise unchanged.
@@ -34,13 +35,13 @@ def to_servers(
     Nothing changes for a node that has that list, or is not on TimeLock. ``said`` as for read_config. Raises Refusal
     ``config-invalid`` for files that cannot be edited safely.
     """
-    where = {"root": root, "runtime_root": runtime_root, **said}
+    where = {"root": root, "runtime_root": runtime_root, "names": names, **said}
     before = read_config(install_text, runtime_text, **where)
     if before.timelock is None or before.mode != TIMELOCK or in_order(before.timelock.servers) == in_order(servers):
         return Transformed(install_text, runtime_text, [], "", [])
-    documents = {"install": parse(install_text)}
+    documents = {"install": parse(install_text, names[0])}
     if runtime_text is not None:
-        documents["runtime"] = parse(runtime_text, RUNTIME_FILE)
+        documents["runtime"] = parse(runtime_text, names[1])
     plans = _planned(documents, servers, root, runtime_root)
     texts = {name: edited(plan) for name, plan in plans.items()}
     after = {name: proved(plan, texts[name]) for name, plan in plans.items()}

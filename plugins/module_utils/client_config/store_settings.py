@@ -134,11 +134,12 @@ class Options:
     ports: tuple
 
     def address(
-        self, said: dict, overrides: dict, objections: tuple = (), called: dict[str, str] | None = None
+        self, block: Mapping, said: dict, overrides: dict, objections: tuple, called: dict[str, str]
     ) -> StoreAddress:
         """The address from ``said`` with ``overrides`` applied, in which ``host`` may stand for ``hosts``.
 
-        ``called`` has AtlasDB's own names for options that are named otherwise.
+        ``block`` is where the options stand in the file. ``called`` has AtlasDB's own names for options that are
+        named otherwise.
         """
         unknown = sorted(set(map(str, overrides)) - {*self.names, *_TLS, "host", NAMESPACE})
         if unknown:
@@ -150,22 +151,20 @@ class Options:
             return StoreAddress(None, [Problem("config-invalid", found, _CORRECT) for found in wrong])
         kvs = {**said, **{key: value for key, value in given.items() if key != NAMESPACE}}
         untold = [value for value in kvs.values() if isinstance(value, Problem)]
-        names = {**{key: name for key, (_block, name) in self.needed.items()}, **(called or {})}
+        names = {**{key: name for key, (_block, name) in self.needed.items()}, **called}
         encrypted = _encrypted({key: value for key, value in said.items() if key not in given}, names)
-        problems = list(dict.fromkeys([*untold, *encrypted, *self._missing(kvs), *self._wrong_ports(kvs)]))
+        ports = filter(None, (wrong_port(kvs[name], block) for name in self.ports))
+        problems = list(dict.fromkeys([*untold, *encrypted, *self._missing(block, kvs), *ports]))
         if problems:
             return StoreAddress(None, problems, objections)
         return StoreAddress({"type": self.kind, **kvs, **{port: int(kvs[port]) for port in self.ports}}, [], objections)
 
-    def _missing(self, kvs: dict) -> list:
+    def _missing(self, block: Mapping, kvs: dict) -> list:
         return [
-            Problem("config-invalid", f"{block} has no {name}.")
-            for key, (block, name) in self.needed.items()
+            Problem("config-invalid", f"{path} has no {name}{at(block)}.")
+            for key, (path, name) in self.needed.items()
             if kvs[key] in (None, "", [], [""])
         ]
-
-    def _wrong_ports(self, kvs: dict) -> list:
-        return [problem for problem in (wrong_port(kvs[name]) for name in self.ports) if problem]
 
     def _wrong_overrides(self, given: dict) -> list[str]:
         """A sentence for each value that no module would take. Hosts and logins may hold a password."""
@@ -203,8 +202,9 @@ def wants_all_verified(overrides: dict) -> bool:
     return str(overrides.get("validate_certs")).lower() in _TRUE
 
 
-def wrong_port(port: str | int | Problem) -> Problem | None:
+def wrong_port(port: str | int | Problem, block: Mapping | None = None) -> Problem | None:
     """The Problem if ``port`` is no valid port. An unresolved value passes."""
     if isinstance(port, Problem) or is_unresolved(port) or (_PORT.match(str(port)) and 0 < int(port) < 65536):
         return None
-    return Problem("config-invalid", f"The port {port} of the key-value service is not a number from 1 to 65535.")
+    found = f"The port {port} of the key-value service{at(block)} is not a number from 1 to 65535."
+    return Problem("config-invalid", found)

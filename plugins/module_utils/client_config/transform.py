@@ -14,13 +14,13 @@ from ..node.names import is_hold
 from ..refusal import Refusal
 from ..timelock.servers import how_to_list, listed_as
 from .blocks import Block, find_install, find_runtime
-from .documents import Document, Mapping, parse
+from .documents import Document, Mapping, at, parse
 from .edits import edited
 from .logins import NewLogin, put_login
 from .namespaces import namespace_of
 from .plans import Plan, unsafe
 from .proofs import proved
-from .reading import RUNTIME_FILE
+from .reading import FILE_NAMES
 from .redaction import masked
 from .store_settings import Problem, is_unresolved
 from .values import mapping_of, text_of, texts_of
@@ -75,7 +75,7 @@ def to_timelock(
     runtime_root: str | None = None,
     login: NewLogin | None = None,
     overrides: dict | None = None,
-    names: tuple[str, str] = ("The file", RUNTIME_FILE),
+    names: tuple[str, str] = FILE_NAMES,
 ) -> Transformed:
     """The files of a node with ``timelock`` and any ``login`` added, and the blocks for embedded timestamps removed.
 
@@ -148,7 +148,7 @@ class _Work:
     def _write_install(self, settings: dict, wanted: dict) -> None:
         """Write the ``timelock`` block, even as ``timelock: {}`` beside a runtime block.
 
-        The choice of TimeLock must not depend on the runtime file alone (5.3 of the client's rules).
+        The choice of TimeLock must not depend on the runtime file alone.
         """
         block = self._block
         existing = mapping_of(block.node, "timelock", "timelock")
@@ -232,7 +232,7 @@ def _check_same(existing, wanted: dict, where: str) -> None:
     if existing is None:
         return
     if not isinstance(existing, Mapping):
-        raise Refusal("config-invalid", f"serversList in {where} is not a block of keys.")
+        raise Refusal("config-invalid", f"serversList in {where} is not a block of keys{at(existing)}.")
     servers = texts_of(existing, "servers", "serversList")
     if set(servers) != set(wanted["servers"]):
         raise Refusal(

@@ -54,7 +54,8 @@ def test_before_0_159_1_cql_had_a_port_of_its_own_and_no_hosts(cassandra):
     text = cassandra.replace(SERVERS, servers)
     kvs = read_config(text, version="0.159.0").kvs
     assert (kvs["hosts"], kvs["port"], kvs["thrift_port"]) == (["a", "b"], 9043, 9161)
-    assert ("config-invalid", "keyValueService has no servers.") in read_config(text, version="0.159.1").problems
+    problems = read_config(text, version="0.159.1").problems
+    assert ("config-invalid", "keyValueService has no servers (line 3 of the file).") in problems
 
 
 @pytest.mark.parametrize(

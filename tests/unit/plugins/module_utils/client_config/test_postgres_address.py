@@ -81,8 +81,8 @@ def test_hikari_properties_replace_parameters_and_login(postgres):
     assert different(text + properties) == {"user": "o", "service_user": "o", "password": "p", "search_path": "atlas"}
     config = read(f"{text}      hikariProperties: {{}}\n")
     assert [found for _code, found in config.problems] == [
-        "hikariProperties replaces dbLogin and dbPassword, and has no user.",
-        "hikariProperties replaces dbLogin and dbPassword, and has no password.",
+        "hikariProperties (line 19 of the file) replaces dbLogin and dbPassword, and has no user.",
+        "hikariProperties (line 19 of the file) replaces dbLogin and dbPassword, and has no password.",
     ]
     given = {"user": "o", "password": "p", "service_user": "o"}
     assert different(f"{text}      hikariProperties: {{}}\n", overrides=given) == given

@@ -6,11 +6,14 @@
 
 from __future__ import annotations
 
+import json
 from dataclasses import replace
 
 import pytest
+import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.server_list import to_servers
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import to_timelock
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
 RIGHT = ["https://tl-1:8421", "https://tl-2:8421", "https://tl-4:8421"]
 
@@ -31,6 +34,20 @@ def test_a_list_in_any_style_is_replaced(postgres, timelock):
     flow = "  timelock: {serversList: {servers: [https://x:1], sslConfiguration: {trustStorePath: t}}}\n"
     done = to_servers(postgres + flow, None, RIGHT, version="0.905.0").install_text
     assert "https://x:1" not in done and done.endswith("sslConfiguration: {trustStorePath: t}}}\n")
+
+
+@pytest.mark.parametrize("indent", [None, 2])
+def test_a_file_of_json_stays_json_where_the_list_is_the_only_key_of_its_block(postgres, indent):
+    tree = yaml.safe_load(postgres + "  timelock: {serversList: {servers: [https://x:1]}}\n")
+    done = to_servers(json.dumps(tree, indent=indent), None, RIGHT, version="0.905.0").install_text
+    assert json.loads(done)["atlasdb"]["timelock"] == {"serversList": {"servers": RIGHT}}
+
+
+def test_a_list_under_an_anchor_that_is_used_elsewhere_is_refused_with_its_file_and_line(postgres):
+    text = postgres + "  timelock: &ours {serversList: {servers: [https://x:1]}}\nmonitor: *ours\n"
+    line = postgres.count("\n") + 1
+    with pytest.raises(Refusal, match=rf"anchor &ours, used elsewhere too \(line {line} of /etc/orders.yml\)"):
+        to_servers(text, None, RIGHT, version="0.905.0", names=("/etc/orders.yml", ""))
 
 
 def test_a_node_that_is_not_on_timelock_keeps_its_file(postgres):

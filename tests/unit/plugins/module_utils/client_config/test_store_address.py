@@ -34,7 +34,7 @@ def test_what_the_connection_lacks_is_named(postgres, line):
     key = line.split(":")[0]
     text = "".join(row for row in postgres.splitlines(keepends=True) if key not in row)
     config = read_config(text)
-    assert config.problems == [("config-invalid", f"keyValueService.connection has no {key}.")]
+    assert config.problems == [("config-invalid", f"keyValueService.connection has no {key} (line 12 of the file).")]
     assert config.kvs is None
 
 
