@@ -26,7 +26,11 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.misspelt_options 
     warnings_of,
 )
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.operation_action import OperationAction
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.options import OF_THE_PLAN, refuse_options
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.options import (
+    OF_THE_PLAN,
+    refuse_options,
+    version_warnings,
+)
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.service_names import named_nodes
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.variable_places import (
     EXTRA,
@@ -62,7 +66,7 @@ class ActionModule(JournalledLook, OperationAction):
         astray = refuse_job(job, self._task.args.get("kept"), result["services"])
         for refusal in filter(None, (*refusals, astray)):
             result = _refused(result, refusal)
-        return {**result, "table": [*result["table"], *warnings_of(near)]} if near else result
+        return {**result, "table": [*result["table"], *warnings_of(near), *version_warnings(given)]}
 
     def _look_at_inventory(self, task_vars: dict) -> list[Place]:
         """Add to the nodes the services that the inventory calls them nodes of; the places that give them variables.

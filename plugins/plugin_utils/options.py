@@ -21,6 +21,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.ansible_errors im
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.waves import sizes_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.printable import printable
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.variable_places import Place
 from jinja2 import UndefinedError
 
 
@@ -221,18 +222,24 @@ def _fault(name: str, kind: str, variables: Mapping, value_of: Callable) -> tupl
     if not fits(value):
         shown = "" if kind in _MAY_HOLD_SECRETS or _has_password(value) else f"{value!r}, which is "
         return f"{name} is {shown}not {kind}", _AS_JSON if kind.startswith(("a list", _DICTIONARY)) else _DO
-    if name == "atlasdb_version" and _may_have_lost_a_zero(value):
-        found = f"{name} was read as the number {value}, and may have been written {value}0"
-        return found, "Write all three parts of the version, such as 0.910.0."
     if name in _WRITTEN and value and _becomes_inventory(str(value), variables, value_of):
         found = f"{name} is {value}, which Ansible would read as part of the inventory"
         return found, "Name a place outside the inventory's folder, or begin the name with a dot."
     return None
 
 
-def _may_have_lost_a_zero(version: object) -> bool:
-    """YAML reads 0.910 as 0.91, which is a version of AtlasDB too. None has a second part of 2000 or more."""
-    return isinstance(version, float) and re.fullmatch(r"0\.1?[0-9]{1,2}", str(version)) is not None
+def version_warnings(places: list[Place]) -> list[str]:
+    """A line for each atlasdb_version that may have lost a zero: YAML reads 0.910 as 0.91, which is a version too."""
+    given = [(place.where, place.variables.get("atlasdb_version")) for place in places]
+    return [
+        printable(
+            f"Warning: atlasdb_version ({where}) is read as {version}, and may have been written {version}0."
+            " Write all three parts of the version, such as 0.910.0."
+        )
+        for where, version in given
+        # No version has a second part of 2000 or more.
+        if isinstance(version, float) and re.fullmatch(r"0\.1?[0-9]{1,2}", str(version))
+    ]
 
 
 def _has_password(value: object) -> bool:

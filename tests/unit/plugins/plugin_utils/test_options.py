@@ -12,7 +12,13 @@ import pytest
 import yaml
 from ansible.errors import AnsibleError, AnsibleValueOmittedError
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.options import KINDS, OF_THE_PLAN, refuse_options
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.options import (
+    KINDS,
+    OF_THE_PLAN,
+    refuse_options,
+    version_warnings,
+)
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.variable_places import Place
 
 ROLES = Path(__file__).parents[4] / "roles"
 NAMES = {name for _fits, names in KINDS.values() for name in names}
@@ -194,12 +200,15 @@ def test_nothing_is_made_that_the_next_run_would_read_as_inventory(tmp_path, nam
 
 
 @pytest.mark.parametrize("written", ["0.910", "0.1130", "0.600"])
-def test_a_version_of_which_yaml_makes_another_one_is_refused(written):
-    refuse_options({"atlasdb_version": written}, value_of)
-    with pytest.raises(Refusal, match="all three parts"):
-        refuse_options({"atlasdb_version": yaml.safe_load(written)}, value_of)
+def test_a_version_of_which_yaml_makes_another_one_is_warned_of(written):
+    def warnings(version):
+        return version_warnings([Place("the group orders", None, (), 0, {"atlasdb_version": version})])
+
+    assert warnings(written) == []
+    (warning,) = warnings(yaml.safe_load(written))
+    assert "the group orders" in warning and "all three parts" in warning
 
 
 def test_each_of_several_slips_keeps_its_advice():
-    with pytest.raises(Refusal, match=r"remove that line\. Write all three parts"):
-        refuse_options({"atlasdb_after_start_tasks": None, "atlasdb_version": 0.91}, value_of)
+    with pytest.raises(Refusal, match=r"remove that line\. Correct it\. A list"):
+        refuse_options({"atlasdb_after_start_tasks": None, "timelock_waves": "many"}, value_of)
