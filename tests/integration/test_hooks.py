@@ -197,7 +197,7 @@ def test_a_service_is_not_migrated_before_a_node_that_ansible_dropped_has_joined
         balancer.join(_is_lost(second, tmp_path))
         run = services.play("migrate.yml")
         assert not run.ok and run.codes == ["hook-failed"], run.tail
-        said = f"hook-failed: atlasdb_after_start_tasks failed on {second.name}: they did not end. Mend what"
+        said = f"hook-failed: atlasdb_after_start_tasks failed on {second.name}: they did not end. Mend the task"
         assert any(line.startswith(f"{service.name}: in step 'restart_others': {said}") for line in run.verdict)
         assert balancer.heard()["join"] == {first.name}
         balancer.join()

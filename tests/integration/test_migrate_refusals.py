@@ -23,8 +23,8 @@ from mistakes import COUNTS, MANAGERS, MISTAKES, NAMELESS, Mistakes
 __all__ = ["lab"]
 
 CODES = {mistake.code for mistake in MISTAKES.values()}
-VANISHED = ("a_table_that_is_gone", "a_table_without_a_row")
-"""Their nodes serve, and would begin again at their next start."""
+VANISHED = ("a_table_that_is_gone", "a_table_without_a_row", "a_table_with_two_rows", "a_table_with_both_columns")
+"""Their nodes serve. At their next start they would begin anew, or could take an old number."""
 
 
 # Before the fleet of all mistakes, whose many databases each look would read.

@@ -30,7 +30,7 @@ ARGUMENT_SPEC = {
 
 
 def timestamp_restore(params: dict, check_mode: bool) -> dict:
-    """Make the bound live at max(at_least, backup + 1, every number on record + 1); see the module's RETURN.
+    """Make the bound live at the largest of at_least, TimeLock's proof, backup + 1 and each number on record + 1.
 
     Raises Refusal: ``bound-out-of-range``, ``bound-moved``, ``proof-missing``, ``timelock-behind``, ``kvs-identity``,
     ``operator-lock-lost``, ``operator-locked``, ``kvs-lock-held``, or the state's own code.

@@ -45,7 +45,7 @@ def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dic
     ``known_clients`` (addresses and networks), ``kept`` (the plan that is to be applied, or None),
     ``skip_refused``,
     ``server_version`` (TimeLock's, or None), ``repair`` (whether what was done by hand is to be repaired),
-    ``direction`` (MIGRATE, REVERSE or RENAME), ``rename_to`` (the new namespace, for RENAME),
+    ``direction`` (MIGRATE, REVERSE, RENAME or NEW_LIST), ``rename_to`` (the new namespace, for RENAME),
     ``highest_issued`` (for REVERSE where TimeLock is lost, else None) and ``resolve`` (the addresses of a host).
     """
     services = inventory.services_of(nodes)

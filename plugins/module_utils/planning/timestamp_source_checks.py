@@ -8,10 +8,11 @@ from __future__ import annotations
 
 from typing import Iterable
 
-from ..addresses import Endpoints, addresses_of
+from ..addresses import Endpoints
 from ..bound import ACTIVE
 from ..refusal import Refusal
 from ..timelock.servers import parse_server
+from ..way import taken
 from .configuration_checks import is_on_another_timelock
 from .facts import EMBEDDED_MODES, MIGRATE, RENAME, REVERSE, TIMELOCK, Course, Node, Service
 from .manual_migration import not_seen_before
@@ -53,7 +54,7 @@ def _is_connected(service: Service, node: Node) -> bool:
             server = parse_server(url)
         except ValueError:
             return True  # unknown; another check refuses the invalid URL
-        endpoints = Endpoints(addresses_of(server.host), [server.port])
+        endpoints = Endpoints(taken().addresses_of(server.host), [server.port])
         if any(pair["remote"] in endpoints for pair in node.process.sockets):
             return True
     return False

@@ -52,4 +52,5 @@ def waves(services: dict, per_wave: list | int | str, side_by_side: int = 1, for
 
 def processors() -> int:
     """The number of processors that this process may use."""
-    return len(os.sched_getaffinity(0))
+    # Only Linux tells which processors a process may use.
+    return len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1

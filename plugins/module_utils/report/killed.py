@@ -33,7 +33,7 @@ def without_report(directory: str) -> list[str]:
 
 
 def is_over(lines: list) -> bool:
-    """Whether a run has ended: its process is gone or, if that is unknown, it has written nothing for a long time.
+    """Whether a run has ended: its process is gone, or it has written nothing for a long time.
 
     Services that move side by side have a process each.
     """

@@ -256,7 +256,7 @@ class CassandraConnection:
         """Yield the rows of a ``statement``, page by page, until all are read or the time is used up.
 
         They are read at QUORUM or, as by default, at LOCAL_ONE.
-        Raises Refusal: ``kvs-unreachable``, ``kvs-denied``, and NotUnderstood.
+        Raises Refusal ``kvs-unreachable`` or ``kvs-denied``.
         """
         deadline = time.monotonic() + seconds
         level = ConsistencyLevel.QUORUM if quorum else ConsistencyLevel.LOCAL_ONE

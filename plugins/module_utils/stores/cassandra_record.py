@@ -7,7 +7,7 @@
 Each service has its own table there, named after its keyspace, because services have separate logins, and none may use
 a table that another created.
 
-Each change is a compare-and-set on the lock's epoch and holder, so one of two concurrent changes is refused. After a
+Each change is a compare-and-set on epoch, holder and document, so one of two concurrent changes is refused. After a
 lost answer the record is read again, and the change is repeated if it was not applied.
 """
 

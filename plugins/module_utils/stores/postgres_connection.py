@@ -122,7 +122,7 @@ class PostgresConnection:
             raise
 
     def _settle(self, session: dict) -> None:
-        """Wait until ``session`` of ours, whose commit may still be under way, is gone; end it if it is idle."""
+        """End our ``session``, whose commit may still be under way, and wait until it is gone."""
         deadline = time.monotonic() + SETTLE_SECONDS
         while True:
             try:
