@@ -17,7 +17,7 @@ attributes:
         Delegated to another host, or with C(become), it runs there as a module.
     support: full
   platform:
-    description: Where it can run.
+    description: The supported platforms.
     platforms: posix
     support: full
 """

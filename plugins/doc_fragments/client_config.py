@@ -23,7 +23,7 @@ options:
     type: str
     required: true
   service:
-    description: How the service is started, stopped and seen; as O(atlasdb.timelock.node_info#module:service).
+    description: How the service is started, stopped and monitored. See O(atlasdb.timelock.node_info#module:service).
     type: dict
     required: true
   kvs_overrides:
@@ -33,18 +33,19 @@ options:
     type: dict
   harmless_keys:
     description:
-      - Keys of the files that would be refused by their names, and that change neither store nor namespace.
+      - The configuration keys to accept although their names would be refused. They must change neither the store nor
+        the namespace.
     type: list
     elements: str
     default: []
   template:
     description:
-      - A Jinja2 template on the controller that gives the whole install configuration with TimeLock in it, in place of
-        an edited one. Held to the same rules, and refused with C(config-template).
+      - A Jinja2 template on the controller that renders the whole install configuration for TimeLock. The result is
+        used instead of an edited file. It must meet the same rules, or it is refused with C(config-template).
     type: path
   new_login:
     description:
-      - The login that the configuration for TimeLock carries, in place of the one that the file has.
+      - The login to write into the configuration for TimeLock. It replaces the file's current login.
     type: dict
     suboptions:
       username:
@@ -52,7 +53,7 @@ options:
         type: str
         required: true
       password:
-        description: Its password.
+        description: The password of the login.
         type: str
         required: true
 """

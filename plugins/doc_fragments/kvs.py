@@ -19,14 +19,14 @@ options:
     suboptions:
       type:
         description:
-          - The kind of store. V(oracle) is not built yet, and refused with C(config-store-unsupported).
+          - The type of the store. V(oracle) is not supported yet, and is refused with C(config-store-unsupported).
         type: str
         choices: [postgres, oracle, cassandra]
         required: true
       hosts:
         description:
-          - The hosts of the store. For PostgreSQL V(host), V(host:port) or V([v6]:port); of several hosts the primary
-            is used. For Cassandra some hosts of the datacentre that should answer.
+          - The hosts of the store. For PostgreSQL, each is V(host), V(host:port) or V([v6]:port). If there are several,
+            the primary is used. For Cassandra, list some hosts of the datacentre that should answer.
         type: list
         elements: str
         required: true
@@ -52,7 +52,7 @@ options:
             type: str
             required: true
           password:
-            description: Its password.
+            description: The password of the login.
             type: str
             required: true
       service_user:
@@ -63,16 +63,16 @@ options:
         description: The database, for PostgreSQL and Oracle.
         type: str
       keyspace:
-        description: The keyspace, for Cassandra, in upper and lower case as it was made.
+        description: The keyspace, for Cassandra. The name is case-sensitive.
         type: str
       thrift_port:
         description: The port that AtlasDB's own connections to Cassandra go to, by default 9160.
         type: int
       search_path:
         description:
-          - The search path that the service sets for its connections to PostgreSQL (C(currentSchema)). Without it
-            server, database and login decide. An empty one says that nobody knows it; then a second timestamp table
-            in the database is refused.
+          - The search path that the service sets for its connections to PostgreSQL (C(currentSchema)). If omitted, the
+            settings of the server, the database and the login apply. An empty string means that the path is unknown. A
+            second timestamp table in the database is then refused.
         type: str
       table_prefix:
         description: The prefix of the names of AtlasDB's tables (C(ddl.tablePrefix)).
@@ -81,14 +81,14 @@ options:
       tls:
         description:
           - Whether to encrypt the connection to Cassandra. With O(kvs.ca_path) or O(kvs.client_cert) it is encrypted
-            anyway. For PostgreSQL only these two count.
+            anyway. PostgreSQL uses only those two options, and ignores this one.
         type: bool
         default: false
       ca_path:
         description:
           - A PEM file with the authorities that may issue the server's certificate.
-          - Without it the connection to PostgreSQL is encrypted if the server offers that, but the server is not
-            verified. An encrypted connection to Cassandra is verified by the system's own authorities.
+          - Without this file, the connection to PostgreSQL is encrypted if the server offers that, but the server is
+            not verified. An encrypted connection to Cassandra is verified by the system's own authorities.
         type: path
       client_cert:
         description: A PEM file with the certificate to show to the server.
@@ -98,8 +98,8 @@ options:
         type: path
       sslmode:
         description:
-          - How strictly the service itself verifies PostgreSQL, in the words of its driver. The collection does the
-            same. V(verify-ca) and V(verify-full) need O(kvs.ca_path).
+          - The SSL mode with which the service itself verifies PostgreSQL, as its driver names it. The collection
+            verifies in the same way. V(verify-ca) and V(verify-full) need O(kvs.ca_path).
           - Without this option the collection verifies certificate and name if there is a O(kvs.ca_path), and nothing
             otherwise.
         type: str
@@ -111,19 +111,20 @@ options:
         type: bool
       validate_certs:
         description:
-          - Whether the server's certificate and name are checked. V(false) ends both; V(true) adds nothing to what
-            O(kvs.sslmode) and O(kvs.verify_names) say.
+          - Whether the server's certificate and name are checked. V(false) disables both checks. V(true) leaves them to
+            O(kvs.sslmode) and O(kvs.verify_names).
         type: bool
         default: true
 requirements:
   - psycopg (for PostgreSQL), where the module runs
   - cassandra-driver (for Cassandra), where the module runs
 notes:
-  - Every call ends. The module gives up PostgreSQL after 20 seconds without an answer, and a lock after 5. On Cassandra
-    it tries for 45 seconds if too few replicas answer.
+  - Every call has a timeout. On PostgreSQL the module waits 20 seconds for an answer, and 5 seconds for a lock. On
+    Cassandra it retries for 45 seconds if too few replicas answer.
   - On Cassandra the bound and the record are read at SERIAL, and changed by conditional statements alone.
-  - On PostgreSQL the login must own the timestamp table, and, where a run takes its lock, be able to make the schema
-    C(atlasdb_timelock) in the database. On Cassandra it needs C(SELECT) and C(MODIFY) on the timestamp table, and
-    C(CREATE) for a keyspace C(atlasdb_timelock) with a table of its own there. What is missing is named as the
-    C(GRANT) that gives it.
+  - On PostgreSQL the login must own the timestamp table. To take a run's lock, it must be able to create the schema
+    C(atlasdb_timelock) in the database.
+  - On Cassandra the login needs C(SELECT) and C(MODIFY) on the timestamp table, and C(CREATE) for the keyspace
+    C(atlasdb_timelock) and its own table there.
+  - A missing privilege is reported with the C(GRANT) statement that gives it.
 """

@@ -22,7 +22,7 @@ options:
     type: str
     required: true
   service:
-    description: How the service is started, stopped and seen on the node.
+    description: How the service is started, stopped and monitored on the node.
     type: dict
     required: true
     suboptions:
@@ -35,8 +35,8 @@ options:
         choices: [systemd, sysvinit, sls, command]
       unit:
         description:
-          - The unit's name for V(systemd), with C(.service) or without; the script's for V(sysvinit), the service's
-            root folder for V(sls), any label for V(command).
+          - The unit's name for V(systemd), with or without C(.service). It is the script's name for V(sysvinit), the
+            service's root folder for V(sls), and any label for V(command).
         type: str
         required: true
       start_command:
@@ -49,7 +49,7 @@ options:
         type: str
       pid_file:
         description:
-          - File with the number of the service's process. Needed for O(service.manager=command).
+          - File with the service's process ID. Needed for O(service.manager=command).
           - By default every C(*.pid) in C(var/run) for O(service.manager=sls), and C(/var/run/UNIT.pid) for
             O(service.manager=sysvinit). Not used for V(systemd).
         type: path
@@ -60,13 +60,13 @@ options:
         default: []
       health_url:
         description:
-          - A URL that answers 200 when the service is well. The node itself asks it, and does not verify its
-            certificate. Optional.
+          - An optional URL that returns 200 when the service is healthy. The node itself sends the request, and does
+            not verify the certificate.
         type: str
         default: ""
       stop_timeout:
         description:
-          - Seconds to wait until the service has ended. After half of them its processes get a SIGTERM.
+          - Seconds to wait until the service has ended. After half of this time, its processes get a SIGTERM.
         type: int
         default: 120
       start_timeout:
@@ -81,27 +81,28 @@ options:
         default: false
 notes:
   - If the module refuses, its result has a C(code), what was C(found), and what to C(do).
-  - Needs Linux, and a login that may see the service's processes and write beside its configuration, mostly root.
+  - Needs Linux, and a login that may see the service's processes and write beside its configuration. That is usually
+    root.
 """
 
     EFFECTS = r"""
 options:
   epoch:
     description:
-      - Epoch of the operator's lock under which this run acts. A node obeys no run with a lower epoch than one it
-        has obeyed, and refuses with C(operator-lock-lost).
+      - The epoch of the operator's lock under which this run acts. If the node has already accepted a higher epoch, it
+        refuses with C(operator-lock-lost).
     type: int
     required: true
   run_id:
-    description: The run that holds that lock.
+    description: The ID of the run that holds the service's lock.
     type: str
     required: true
   operator:
-    description: Who runs it. The held file shows this name.
+    description: The name of the person who started the run. The held file shows this name.
     type: str
     required: true
   lock_timeout:
-    description: Seconds to wait for another module that works on the same node, before it refuses with
+    description: Seconds to wait for another module that works on the same node. After that, this module refuses with
       C(operator-locked).
     type: int
     default: 60

@@ -19,10 +19,12 @@ options:
     default: []
   offline_proofs:
     description:
-      - The proofs that the nodes are offline, of M(atlasdb.timelock.node_offline) for each node, and then of
-        M(atlasdb.timelock.kvs_sessions_info) for the service, all taken by the run that holds the service's lock.
-      - The sessions must have been looked for after the last node was held. In their place C(kvs_sockets) of each node
-        will do, which M(atlasdb.timelock.node_offline) proves for a store that does not tell who is connected.
+      - The proofs that the nodes are offline. They come from M(atlasdb.timelock.node_offline) for each node, and then
+        from M(atlasdb.timelock.kvs_sessions_info) for the service. The run that holds the service's lock must have
+        taken all of them.
+      - The sessions must have been checked after the last node was held. A C(kvs_sockets) proof for each node can
+        replace that check. M(atlasdb.timelock.node_offline) returns this proof for a store that does not list its
+        clients.
     type: list
     elements: dict
     default: []
@@ -32,13 +34,14 @@ options:
     type: dict
   accept_unproven:
     description:
-      - The reason for going on without proofs that are missing. It stands in the result.
+      - The reason for continuing although proofs are missing. The result includes it.
       - A proof that is given is still checked, and so is the lock of its run. If no proof is given at all, nobody else
         may hold the service's lock.
     type: str
   max_proof_age:
     description:
-      - How old a proof may be, in seconds, by the larger of the controller's wall clock and its clock since boot.
+      - The maximum age of a proof, in seconds. The age is measured by the controller's wall clock and by its clock
+        since boot. The larger value counts.
     type: float
     default: 300.0
 """

@@ -40,8 +40,8 @@ options:
     default: true
   timeout:
     description:
-      - The seconds for the whole module, waiting for an election and repeated requests included.
-      - One request is given up after five seconds, and asked again.
+      - The timeout of the whole module, in seconds. It includes retries and waiting for an election.
+      - A single request times out after five seconds, and is retried.
     type: float
     default: 30.0
 """

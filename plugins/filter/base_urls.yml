@@ -24,7 +24,7 @@ EXAMPLES: |
   timelock_urls: "{{ ['tl-1:8421', 'https://tl-2:8421/'] | atlasdb.timelock.base_urls('https') }}"
 RETURN:
   _value:
-    description: The URL of each.
+    description: The URL of each server.
     type: list
     elements: str
     sample: ["https://tl-1:8421", "https://tl-2:8421"]

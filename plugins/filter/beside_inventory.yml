@@ -6,17 +6,18 @@ DOCUMENTATION:
   name: beside_inventory
   author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.2.0
-  short_description: A folder beside the inventory that Ansible does not take for one
+  short_description: A folder beside the inventory that Ansible does not read as an inventory
   description:
-    - Gives the path of a folder for what runs write. Its name begins with a dot where the inventory is a folder, or has
-      C(group_vars) or C(host_vars) beside it and nothing but files besides, as C(inventories/production) mostly has.
+    - Returns the path of a folder for the files that runs write.
+    - The name begins with a dot if the inventory is a folder. It also does if the only folders beside the inventory are
+      C(group_vars) or C(host_vars), and there is no C(ansible.cfg). That is usual in C(inventories/production).
   options:
     _input:
       description: The name of the folder.
       type: str
       required: true
     folder:
-      description: Where the inventory lies, as C(inventory_dir).
+      description: The folder of the inventory, as C(inventory_dir).
       type: path
       required: true
     sources:
@@ -25,7 +26,7 @@ DOCUMENTATION:
       elements: str
       required: true
     read_again:
-      description: Whether later runs need what is in it. Then a folder without a dot that is there already is taken.
+      description: Whether later runs need the folder's content. If so, an existing folder without the dot is used.
       type: bool
       default: false
   positional: folder, sources, read_again

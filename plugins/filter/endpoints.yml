@@ -6,9 +6,9 @@ DOCUMENTATION:
   name: endpoints
   author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.1.0
-  short_description: Where a connection to each URL would lead
+  short_description: The host and port of each URL
   description:
-    - Gives host and port of each URL; 443 or 80 where it names no port.
+    - Returns the host and port of each URL. The port is 443 or 80 if the URL names none.
   options:
     _input:
       description: The URLs.
@@ -19,7 +19,7 @@ EXAMPLES: |
   timelock_endpoints: "{{ ['https://tl-1.example.com:8421/timelock/api'] | atlasdb.timelock.endpoints }}"
 RETURN:
   _value:
-    description: C(HOST:PORT) of each.
+    description: The C(HOST:PORT) of each URL.
     type: list
     elements: str
     sample: ["tl-1.example.com:8421"]

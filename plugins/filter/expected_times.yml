@@ -6,9 +6,10 @@ DOCUMENTATION:
   name: expected_times
   author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.2.0
-  short_description: How long services will be down, and a run will take
+  short_description: The estimated downtime of services and duration of a run
   description:
-    - Estimates these times from the reports of earlier runs, and from C(atlasdb_restart_seconds).
+    - Estimates the downtime of each service and the duration of the run from the reports of earlier runs, and from
+      C(atlasdb_restart_seconds).
     - Services that share an outage get no estimate.
   positional: batches, folder, hostvars
   options:

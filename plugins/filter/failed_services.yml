@@ -8,7 +8,8 @@ DOCUMENTATION:
   version_added: 0.1.0
   short_description: The services that this run has tried and not migrated
   description:
-    - Finds them from the facts that a failed step sets on localhost, and from the hosts that dropped out of the play.
+    - Finds the failed services from the facts that a failed step sets on localhost, and from the hosts that dropped out
+      of the play.
   positional: services, lost
   options:
     _input:
@@ -29,6 +30,6 @@ EXAMPLES: |
   failed: "{{ hostvars['localhost'] | atlasdb.timelock.failed_services(plan.services, lost) }}"
 RETURN:
   _value:
-    description: For each the name of the fact that stands for it.
+    description: The name of the fact that marks each failed service.
     type: list
     elements: str

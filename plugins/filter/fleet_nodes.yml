@@ -6,10 +6,10 @@ DOCUMENTATION:
   name: fleet_nodes
   author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.1.0
-  short_description: What the inventory and the look say of each node
+  short_description: The inventory settings and inspection result of each node
   description:
-    - Gathers for M(atlasdb.timelock.fleet_plan) what it wants to know of each node, its registered C(atlasdb_look)
-      included. The key-value services, with their passwords, are left out.
+    - Collects the data that M(atlasdb.timelock.fleet_plan) needs about each node, including its registered
+      C(atlasdb_look). The key-value services and their passwords are left out.
   positional: hostvars
   options:
     _input:

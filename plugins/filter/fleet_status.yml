@@ -19,6 +19,8 @@ EXAMPLES: |
 RETURN:
   _value:
     description:
-      - C(lines) for a person, C(services) by name, and C(alarming), the names of those in a state that must never be,
-        and the codes of what the fleet is refused for by which nodes are in no service.
+      - The status, as text in C(lines), and by service name in C(services).
+      - C(alarming) lists the services that are in a state that must never occur. It also lists
+        C(inventory-service-unnamed) if a node belongs to no service, and C(inventory-empty) if the fleet is refused for
+        having no service.
     type: dict

@@ -8,8 +8,8 @@ DOCUMENTATION:
   version_added: 0.1.0
   short_description: The key-value service of each service
   description:
-    - Gathers for M(atlasdb.timelock.fleet_plan) how the nodes of each service reach its key-value service, by their
-      registered C(atlasdb_look). The result holds passwords.
+    - Collects each service's connection settings for its key-value service, for M(atlasdb.timelock.fleet_plan). They
+      come from the nodes' registered C(atlasdb_look). The result contains passwords.
   positional: hostvars
   options:
     _input:

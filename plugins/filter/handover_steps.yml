@@ -6,12 +6,12 @@ DOCUMENTATION:
   name: handover_steps
   author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.2.0
-  short_description: Which steps a service takes on its way
+  short_description: The steps of a service's handover
   description:
     - For the role C(timelock) of this collection.
   options:
     _input:
-      description: Where the services go, or V(automated) where their clients invalidate the store themselves.
+      description: The direction of the handover, or V(automated) if the clients invalidate the store themselves.
       type: str
       choices: [migrate, automated, reverse, rename]
       required: true

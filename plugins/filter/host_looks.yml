@@ -8,13 +8,13 @@ DOCUMENTATION:
   version_added: 0.1.0
   short_description: The connections that were seen on each host
   description:
-    - Gathers what tasks with M(atlasdb.timelock.kvs_sockets_info) have registered, each with a loop over the names of
-      hosts, for M(atlasdb.timelock.fleet_plan) and M(atlasdb.timelock.kvs_sessions_info).
+    - Collects the registered results of M(atlasdb.timelock.kvs_sockets_info) for M(atlasdb.timelock.fleet_plan) and
+      M(atlasdb.timelock.kvs_sessions_info). Each result comes from a task that loops over host names.
     - A host that could not be looked at stays in the list, with the reason.
   positional: hostvars
   options:
     _input:
-      description: What was registered.
+      description: The registered results.
       type: list
       elements: dict
       required: true
@@ -27,7 +27,7 @@ EXAMPLES: |
 RETURN:
   _value:
     description:
-      - For each host its name as C(host), where the inventory says that it is as C(address), why it could not be looked
-        at as C(failed), or null, and the result of the module.
+      - The module's result for each host, with three more keys. C(host) is the host's name. C(address) is its address
+        in the inventory. C(failed) says why it could not be inspected, or is null.
     type: list
     elements: dict

@@ -24,6 +24,6 @@ EXAMPLES: |
 RETURN:
   _value:
     description:
-      - What O(atlasdb.timelock.handover_step#module:known) takes. It holds the password of the store.
+      - The value for O(atlasdb.timelock.handover_step#module:known). It holds the password of the store.
       - It has C(run) once the lock is taken, and C(down_since) once every node is staged.
     type: dict

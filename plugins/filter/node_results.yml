@@ -6,7 +6,7 @@ DOCUMENTATION:
   name: node_results
   author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.2.0
-  short_description: What came of the tasks on each node of a service
+  short_description: The task results of each node of a service
   description:
     - For the role C(timelock) of this collection.
   positional: hostvars
@@ -26,6 +26,8 @@ RETURN:
     description:
       - C(staged), C(stopped) and C(configured) have a result for each node that has to stop. C(all) has the same for
         every node, with C(started) and C(put_back). The result of a task that has not run is empty.
-      - C(started_first) and C(started_later) have the last start of the nodes that start first, and of the others.
-      - C(host_looks) are the looks at the store's hosts. C(proof_age) is the age of the oldest stop, in seconds.
+      - C(started_first) has the latest start result of each node that starts first. C(started_later) has those of the
+        other nodes.
+      - C(host_looks) has the connections seen on the store's hosts. C(proof_age) is the age of the oldest stop, in
+        seconds.
     type: dict

@@ -8,7 +8,7 @@ DOCUMENTATION:
   version_added: 0.2.0
   short_description: A plan as a workflow of an automation controller
   description:
-    - Makes a job of each group of services that a plan moves, with an approval after the first.
+    - Creates a job for each group of services that a plan moves, with an approval after the first job.
     - Fails if the plan is refused, the job template cannot run these jobs, or the workflow is somebody else's.
   positional: settings, found
   options:
@@ -23,7 +23,8 @@ DOCUMENTATION:
       type: dict
       required: true
     found:
-      description: The C(templates) and C(workflows) of the wanted names, and their C(nodes), as the API lists them.
+      description: The C(templates) and C(workflows) that have the requested names, and their C(nodes), as the API lists
+        them.
       type: dict
       required: true
 EXAMPLES: |
@@ -31,6 +32,6 @@ EXAMPLES: |
 RETURN:
   _value:
     description:
-      - C(description) and C(nodes) for C(awx.awx.workflow_job_template), C(lines) to show, and whether the workflow
-        C(is_there) with these nodes.
+      - C(description) and C(nodes) are for C(awx.awx.workflow_job_template). C(lines) is text to show. C(is_there) says
+        whether the workflow already exists with these nodes.
     type: dict

@@ -8,8 +8,8 @@ DOCUMENTATION:
   version_added: 0.1.0
   short_description: A plan in the format that other programs read
   description:
-    - Turns a plan into the one document in which plan, status and report are kept, with who made it, when, and with
-      which versions. The collection's C(docs/json.md) describes it.
+    - Converts a plan to the document format that plan, status and report share. The document says who made it, when,
+      and with which versions. The collection's C(docs/json.md) describes the format.
   positional: kind
   options:
     _input:
@@ -17,7 +17,7 @@ DOCUMENTATION:
       type: dict
       required: true
     kind:
-      description: What it is called.
+      description: The kind of document, such as V(plan) or V(status).
       type: str
       required: true
       choices: [plan, status]

@@ -8,8 +8,8 @@ DOCUMENTATION:
   version_added: 0.1.0
   short_description: How a run ended for each service
   description:
-    - Says for each service of a plan how it ended, with its numbers, from what its coordinator has recorded, and with
-      its times, from the journal of the run.
+    - Returns the outcome of each service in a plan, with its numbers and times. The outcome and numbers come from the
+      service's coordinator. The times come from the run's journal.
   positional: hostvars, journal_path, check_mode
   options:
     _input:
@@ -21,11 +21,11 @@ DOCUMENTATION:
       type: dict
       required: true
     journal_path:
-      description: The file of the run's journal. Where there is none, there are no times.
+      description: The path of the run's journal. If the file is missing, the result has no times.
       type: path
       required: true
     check_mode:
-      description: Whether the run was only a rehearsal.
+      description: Whether the run was in check mode.
       type: bool
       required: true
 EXAMPLES: |
@@ -33,5 +33,5 @@ EXAMPLES: |
 RETURN:
   _value:
     description:
-      - C(services) by name, C(lines) for a person, C(not_migrated) (names) and C(run_id).
+      - C(services) by name, C(lines) of text, C(not_migrated) (names) and C(run_id).
     type: dict

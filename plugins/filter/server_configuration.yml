@@ -8,8 +8,9 @@ DOCUMENTATION:
   version_added: 0.1.0
   short_description: The configuration file of a TimeLock server
   description:
-    - Gives the text of the file in the shape that the version reads, after reading it back.
-    - It holds the password of the key store. Use C(no_log) on the task.
+    - Returns the text of the configuration file, in the format that this version of TimeLock reads. The filter first
+      checks the text by parsing it.
+    - The text contains the password of the key store. Use C(no_log) on the task.
   positional: _input, member, is_new, keystore_password
   options:
     _input:
@@ -21,7 +22,7 @@ DOCUMENTATION:
       type: str
       required: true
     is_new:
-      description: Whether it is about to start for the first time.
+      description: Whether the server is about to start for the first time.
       type: bool
       required: true
     keystore_password:

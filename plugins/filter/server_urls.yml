@@ -8,8 +8,8 @@ DOCUMENTATION:
   version_added: 0.1.0
   short_description: The base URL of each TimeLock server
   description:
-    - Makes a URL of each host from its C(timelock_server_address), or else its C(ansible_host), and its own
-      C(timelock_protocol), C(timelock_port) and C(timelock_context_path) where it has them.
+    - Builds each host's URL from its C(timelock_server_address), or else its C(ansible_host). Uses the host's own
+      C(timelock_protocol), C(timelock_port) and C(timelock_context_path) if they are set.
   positional: hostvars, protocol, port, context_path
   options:
     _input:

@@ -23,12 +23,13 @@ DOCUMENTATION:
       required: true
     side_by_side:
       description:
-        - How many services move at a time, each in a play of its own. V(0) is one for each processor. With more than
-          one, the first host of a service stands for it, and all after the waves before the last number is one batch.
+        - How many services move at a time, each in its own play. V(0) is one for each processor.
+        - With more than one, each service is represented by its first host. The last number of O(per_wave) is then
+          ignored, and all remaining services form one batch.
       type: int
       default: 1
     forks:
-      description: No more services are side by side than this.
+      description: The maximum number of services that move side by side.
       type: int
 EXAMPLES: |
   sizes: "{{ (plan.services | atlasdb.timelock.service_waves([1, 5])).sizes }}"

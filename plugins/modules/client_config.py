@@ -6,13 +6,13 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: client_config
-short_description: Bring TimeLock into the AtlasDB configuration of a node, or the old one back
+short_description: Switch a node's AtlasDB configuration to TimeLock, or restore the old one
 version_added: 0.1.0
 description:
   - With O(state=timelock) and O(stage), computes the node's configuration for TimeLock on the controller, and writes it
     beside the one in use. The running service does not notice.
   - With O(state=timelock) and without O(stage), puts the staged file in place. The node must be held and proved gone,
-    and O(handover) must be of this run.
+    and O(handover) must come from this run.
   - With O(state=embedded), puts back the file that was kept when the node was held.
   - Neither starts nor stops the service.
   - Changes only the blocks of the migration. Every other line stays as it was, byte for byte, with comments and
@@ -22,10 +22,11 @@ options:
   state:
     description:
       - V(timelock) stages, or switches in, the configuration for TimeLock.
-      - V(embedded) puts the kept configuration back. With O(stage) it stages the way back from TimeLock, made of the
-        file that is there now and of the one that the node had before it was switched to TimeLock. To switch it in is
-        O(state=timelock), as for every file that is staged.
-      - V(held) puts the hold in the configuration's place. A service that runs goes on, and cannot start again.
+      - V(embedded) puts the kept configuration back. With O(stage), it stages the configuration for a reverse
+        migration. That configuration is built from the current file and the file that the node had before its switch to
+        TimeLock. Switch it in with O(state=timelock), like any staged file.
+      - V(held) replaces the configuration with the hold, a file that AtlasDB refuses. A running service keeps running,
+        but cannot start again.
     type: str
     choices: [timelock, embedded, held]
     required: true
@@ -42,32 +43,31 @@ options:
     default: false
   looked:
     description:
-      - What M(atlasdb.timelock.client_config_info) has returned of this node, to stage from it. Files that have changed
-        since are refused. By default the node is looked at.
+      - The result of M(atlasdb.timelock.client_config_info) for this node, used as the source for staging. Files that
+        have changed since are refused. By default the module reads the node's files itself.
     type: dict
   handover:
     description:
-      - What was read back of the handover, with the C(run_id) and C(epoch) of this run. Needed to switch in;
-        anything else
-        is refused with C(proof-missing).
+      - The result of the handover's read-back, with the C(run_id) and C(epoch) of this run. Required to switch the
+        staged file in. Any other value is refused with C(proof-missing).
     type: dict
   config_root:
     description:
-      - Where the AtlasDB block stands in O(path), such as V(/atlasdb) or V(install.atlas).
-      - By default it is looked for, and two candidates are refused.
+      - The location of the AtlasDB block in O(path), such as V(/atlasdb) or V(install.atlas).
+      - By default the module searches for the block, and refuses if it finds two candidates.
     type: str
   runtime_config_root:
     description:
-      - Where the runtime block stands. By default it is looked for. One that is named and is not there is created.
+      - The location of the runtime block. By default the module searches for it. If the block named here does not
+        exist, it is created.
     type: str
   atlasdb_version:
     description:
-      - The version of the service's AtlasDB client, which decides where TimeLock is written. By default what the
-        names of
-        its libraries say, and only for a service in the SLS layout.
+      - The version of the service's AtlasDB client. It decides which block gets the TimeLock settings. By default it is
+        read from the names of the libraries, but only for a service in the SLS layout.
     type: str
   timelock:
-    description: The TimeLock to write down.
+    description: The TimeLock settings to write into the configuration.
     type: dict
     suboptions:
       servers:
@@ -77,7 +77,7 @@ options:
         required: true
       ssl:
         description:
-          - What the configuration gets as C(sslConfiguration). The paths are on the node. An AtlasDB client does not
+          - The value of C(sslConfiguration) in the configuration. The paths are on the node. An AtlasDB client does not
             start without a trust store, even with C(http).
         type: dict
         required: true
@@ -86,47 +86,47 @@ options:
             description: The trust store on the node. Without it the plan is refused with C(config-tls-missing).
             type: str
           trustStoreType:
-            description: Its type, as the client names it.
+            description: The type of the trust store, as the AtlasDB client names it.
             type: str
           keyStorePath:
             description: The key store on the node, for a client certificate.
             type: str
           keyStorePassword:
-            description: Its password.
+            description: The password of the key store.
             type: str
           keyStoreType:
-            description: Its type, as the client names it.
+            description: The type of the key store, as the AtlasDB client names it.
             type: str
           keyStoreKeyAlias:
-            description: Which key of it.
+            description: The alias of the key to use from the key store.
             type: str
   epoch:
-    description: The epoch of the service's lock, which this run has taken. A node refuses a lower one than it has
-      obeyed.
+    description: The epoch with which this run took the service's lock. A node refuses an epoch lower than one it has
+      already accepted.
     type: int
     required: true
   run_id:
-    description: The run that holds that lock.
+    description: The ID of the run that holds the service's lock.
     type: str
     required: true
   operator:
-    description: Who runs it. The held file shows this name.
+    description: The name of the person who started the run. The held file shows this name.
     type: str
     required: true
 extends_documentation_fragment:
   - atlasdb.timelock.client_config
 attributes:
   action:
-    description: Is an action - the file is computed on the controller, and modules on the node put it in place.
+    description: Has an action plugin. The controller computes the file, and modules on the node put it in place.
     support: full
   check_mode:
-    description: Looks, refuses the same, says whether anything would change, and writes nothing.
+    description: Makes the same checks, reports whether anything would change, and writes nothing.
     support: full
   diff_mode:
     description: Staging shows what would change, without secrets. The other states show nothing.
     support: partial
   platform:
-    description: Where it can run. The node needs Linux.
+    description: The supported platforms. The node needs Linux.
     platforms: posix
     support: full
 seealso:
@@ -179,15 +179,15 @@ before:
   returned: when staged
   type: dict
 after:
-  description: The C(mode) and C(namespace) of the one that is staged.
+  description: The C(mode) and C(namespace) of the staged configuration.
   returned: when staged
   type: dict
 switched:
-  description: Whether the file in the configuration's place was changed, or would be in check mode.
+  description: Whether the configuration file was changed, or would be in check mode.
   returned: when switched in or put back
   type: bool
 code:
-  description: What was refused, as one of the collection's codes.
+  description: The refusal code.
   returned: when refused
   type: str
   sample: config-changed

@@ -11,8 +11,8 @@ version_added: 0.1.0
 description:
   - Reads a node's configuration files, and returns the namespace, the address of the key-value service, and where the
     node takes its timestamps from. If the node is held, the kept file is read.
-  - Also looks at the node. Returns which processes of the service run, on which ports, how healthy the node is, and
-    what earlier runs left.
+  - Also inspects the node. Returns the service's running processes, their ports, the node's health, and what earlier
+    runs left.
   - With O(timelock), computes the configuration for TimeLock, and returns it as a diff without secrets.
   - Writes nothing. The node runs M(atlasdb.timelock.node_info). Reading and computing happen on the controller.
   - Does not fail if something is wrong with a file. See RV(problems).
@@ -26,25 +26,26 @@ options:
     default: []
   config_root:
     description:
-      - Where the AtlasDB block stands in O(path), such as V(/atlasdb) or V(install.atlas).
-      - By default it is looked for, and two candidates are a problem.
+      - The location of the AtlasDB block in O(path), such as V(/atlasdb) or V(install.atlas).
+      - By default the module searches for the block, and reports a problem if it finds two candidates.
     type: str
   runtime_config_root:
-    description: Where the runtime block stands. By default it is looked for.
+    description: The location of the runtime block. By default the module searches for it.
     type: str
   atlasdb_version:
-    description: The version of the service's AtlasDB client. By default what its libraries' names say.
+    description: The version of the service's AtlasDB client. By default it is read from the names of the libraries.
     type: str
   reverse:
     description:
-      - Whether RV(planned) is the way back, for a node that is on O(timelock), to the embedded timestamps that it had.
+      - Whether to compute RV(planned) for a reverse migration, from O(timelock) back to the node's former embedded
+        timestamps.
     type: bool
     default: false
   rename_to:
-    description: Whether RV(planned) is to have this namespace on TimeLock, for a node that is on it with another.
+    description: The new namespace to use in RV(planned), for a node that is already on TimeLock with another namespace.
     type: str
   timelock:
-    description: The TimeLock to compute a configuration for. Without it none is.
+    description: The TimeLock settings to compute a configuration for. If omitted, no configuration is computed.
     type: dict
     suboptions:
       servers:
@@ -54,7 +55,7 @@ options:
         required: true
       ssl:
         description:
-          - What the configuration gets as C(sslConfiguration). The paths are on the node. An AtlasDB client does not
+          - The value of C(sslConfiguration) in the configuration. The paths are on the node. An AtlasDB client does not
             start without a trust store, even with C(http).
         type: dict
         required: true
@@ -63,25 +64,25 @@ options:
             description: The trust store on the node. Without it the plan is refused with C(config-tls-missing).
             type: str
           trustStoreType:
-            description: Its type, as the client names it.
+            description: The type of the trust store, as the AtlasDB client names it.
             type: str
           keyStorePath:
             description: The key store on the node, for a client certificate.
             type: str
           keyStorePassword:
-            description: Its password.
+            description: The password of the key store.
             type: str
           keyStoreType:
-            description: Its type, as the client names it.
+            description: The type of the key store, as the AtlasDB client names it.
             type: str
           keyStoreKeyAlias:
-            description: Which key of it.
+            description: The alias of the key to use from the key store.
             type: str
 extends_documentation_fragment:
   - atlasdb.timelock.client_config
 attributes:
   action:
-    description: Is an action - reading happens on the controller, and one module runs on the node.
+    description: Has an action plugin. One module runs on the node, and the controller parses the files.
     support: full
   check_mode:
     description: Nothing is written in any mode.
@@ -90,7 +91,7 @@ attributes:
     description: Nothing is changed. RV(planned.diff) is in the result in any mode.
     support: none
   platform:
-    description: Where it can run. The node needs Linux.
+    description: The supported platforms. The node needs Linux.
     platforms: posix
     support: full
 notes:
@@ -128,7 +129,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 config:
-  description: What the files say; null where they cannot be read as a configuration.
+  description: The settings in the files. Null if the files cannot be read as a configuration.
   returned: success
   type: dict
   contains:
@@ -141,7 +142,7 @@ config:
       description: The namespace that the client will ask TimeLock for.
       type: str
     namespace_explicit:
-      description: Whether it is written down, and not only the database's name.
+      description: Whether the configuration sets the namespace explicitly, rather than taking the database's name.
       type: bool
     login:
       description: The login that the file itself names; null where it is encrypted.
@@ -156,15 +157,16 @@ config:
       description: The version of the AtlasDB client; empty where unknown.
       type: str
     former:
-      description: Whether the file of before the node's last switch to TimeLock is kept.
+      description: Whether the node still has the file from before its last switch to TimeLock.
       type: bool
     quorum:
       description:
-        - How many nodes of the service must be up before one of them gives out timestamps, by its leader block; with
-          O(reverse) by the one that it would have. It is 1 without that block, and 0 if placeholders hide it.
+        - The number of nodes that must be up before the service issues timestamps, according to the leader block. With
+          O(reverse), the planned leader block is used. The value is 1 without a leader block, and 0 if placeholders
+          hide it.
       type: int
     punch_interval:
-      description: What the file has as C(punchIntervalMillis), as it is written there; null where it has none.
+      description: The value of C(punchIntervalMillis), as written in the file. Null if it is not set.
       type: str
     harmless_keys:
       description: Which of O(harmless_keys) the files have.
@@ -175,37 +177,34 @@ config:
       type: str
 digest:
   description:
-    - What tells the content of the files from any other. Null where they cannot be read. Of a node that is held, that
-      of the file that was kept.
+    - A digest of the files' content. For a held node, the kept file is used. Null if the files cannot be read.
   returned: success
   type: str
 kvs:
   description:
-    - The key-value service as the other modules take it, B(with the password). Null where a problem says why.
+    - The key-value service in the format that the other modules take, B(with the password). If it is null, RV(problems)
+      says why.
   returned: success
   type: dict
 content:
-  description: >-
-    The text of the files, B(with what secrets they have), for O(atlasdb.timelock.client_config#module:looked).
+  description: The text of the files, B(including their secrets), for O(atlasdb.timelock.client_config#module:looked).
   returned: success
   type: dict
 problems:
-  description: >-
-    What speaks against moving the node, each with C(code), C(found), and C(do) where that is not the code's own.
+  description: The problems that prevent moving the node. Each has C(code) and C(found). It also has C(do) if the remedy
+    differs from the code's usual one.
   returned: success
   type: list
   elements: dict
 unseen_tasks:
-  description: >-
-    Sentences on what the task files of the role atlasdb include and could not be looked at, since only the run itself
-    will know its name.
+  description: Messages about includes in the task files of the role atlasdb that could not be checked, because their
+    names are known only at run time.
   returned: success
   type: list
   elements: str
 planned:
-  description: >-
-    The configuration for TimeLock, or with O(reverse) the one without: C(diff) without secrets, and whether it is
-    C(changed).
+  description: The planned configuration for TimeLock, or for embedded timestamps with O(reverse). Contains a C(diff)
+    without secrets, and C(changed).
   returned: success
   type: dict
   contains:
@@ -233,17 +232,17 @@ unit:
   returned: success
   type: str
 servers:
-  description: As given in O(timelock). Empty where that is not.
+  description: The servers given in O(timelock). Empty without that option.
   returned: success
   type: list
   elements: str
 code:
-  description: Why the node could not be looked at, as one of the collection's codes.
+  description: The refusal code, if the node could not be inspected.
   returned: when refused
   type: str
   sample: probe-blind
 found:
-  description: The same in a sentence.
+  description: Why the node could not be inspected, in a sentence.
   returned: when refused
   type: str
 do:

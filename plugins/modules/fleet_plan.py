@@ -9,8 +9,8 @@ module: fleet_plan
 short_description: Plan the handover of a whole fleet, or say why not
 version_added: 0.1.0
 description:
-  - Decides for each service what would be done, from what M(atlasdb.timelock.client_config_info) read of every node,
-    and from what each service's key-value service and TimeLock say.
+  - Decides what would be done with each service. Uses the result of M(atlasdb.timelock.client_config_info) for every
+    node, and queries TimeLock and each service's key-value service.
   - Returns every refusal, for all services at once, and not only the first one.
   - Writes nothing, and creates no namespace on TimeLock. Consumes timestamps only with O(fresh_timestamps).
   - Does not fail if a service is refused. See RV(refused).
@@ -42,14 +42,14 @@ options:
         suboptions:
           type:
             description:
-              - The kind of store. V(oracle) is not built yet, and refused with C(config-store-unsupported).
+              - The type of the store. V(oracle) is not supported yet, and is refused with C(config-store-unsupported).
             type: str
             choices: [postgres, oracle, cassandra]
             required: true
           hosts:
             description:
-              - The hosts of the store. For PostgreSQL V(host), V(host:port) or V([v6]:port); of several hosts the
-                primary is used. For Cassandra some hosts of the datacentre that should answer.
+              - The hosts of the store. For PostgreSQL, each is V(host), V(host:port) or V([v6]:port). If there are
+                several, the primary is used. For Cassandra, list some hosts of the datacentre that should answer.
             type: list
             elements: str
             required: true
@@ -73,7 +73,7 @@ options:
                 type: str
                 required: true
               password:
-                description: Its password.
+                description: The password of the login.
                 type: str
                 required: true
           service_user:
@@ -84,15 +84,15 @@ options:
             description: The database, for PostgreSQL and Oracle.
             type: str
           keyspace:
-            description: The keyspace, for Cassandra, in upper and lower case as it was made.
+            description: The keyspace, for Cassandra. The name is case-sensitive.
             type: str
           thrift_port:
             description: The port that AtlasDB's own connections to Cassandra go to, by default 9160.
             type: int
           search_path:
             description:
-              - The search path that the service sets for its connections to PostgreSQL (C(currentSchema)). Without it
-                server, database and login decide.
+              - The search path that the service sets for its connections to PostgreSQL (C(currentSchema)). If omitted,
+                the settings of the server, the database and the login apply.
             type: str
           table_prefix:
             description: The prefix of the names of AtlasDB's tables (C(ddl.tablePrefix)).
@@ -101,14 +101,15 @@ options:
           tls:
             description:
               - Whether to encrypt the connection to Cassandra. With O(stores[].kvs.ca_path) or
-                O(stores[].kvs.client_cert) it is encrypted anyway. For PostgreSQL only these two count.
+                O(stores[].kvs.client_cert) it is encrypted anyway. PostgreSQL uses only those two options, and ignores
+                this one.
             type: bool
             default: false
           ca_path:
             description:
               - A PEM file with the authorities that may issue the server's certificate.
-              - Without it the connection to PostgreSQL is encrypted if the server offers that, but the server is not
-                verified. An encrypted connection to Cassandra is verified by the system's own authorities.
+              - Without this file, the connection to PostgreSQL is encrypted if the server offers that, but the server
+                is not verified. An encrypted connection to Cassandra is verified by the system's own authorities.
             type: path
           client_cert:
             description: A PEM file with the certificate to show to the server.
@@ -117,7 +118,7 @@ options:
             description: A PEM file with the key of O(stores[].kvs.client_cert). By default the same file.
             type: path
           sslmode:
-            description: How strictly the service itself verifies PostgreSQL, in the words of its driver.
+            description: The SSL mode with which the service itself verifies PostgreSQL, as its driver names it.
             type: str
             choices: [disable, allow, prefer, require, verify-ca, verify-full]
           verify_names:
@@ -128,7 +129,7 @@ options:
             type: bool
             default: true
       new_login:
-        description: The login that stands in place of the service's own, which is then shut out.
+        description: The login that replaces the service's own login. The old login is then shut out.
         type: dict
         suboptions:
           username:
@@ -136,11 +137,11 @@ options:
             type: str
             required: true
           password:
-            description: Its password, with which the plan tries it.
+            description: The password of the login. The plan uses it to test the login.
             type: str
             required: true
       ignore_sessions:
-        description: Sessions there that are no AtlasDB client.
+        description: The sessions at this store to ignore, because they are not AtlasDB clients.
         type: list
         elements: dict
         default: []
@@ -150,16 +151,17 @@ options:
             type: str
             required: true
           application:
-            description: The name that the client gave itself.
+            description: The application name of the session.
             type: str
             required: true
       known_clients:
-        description: Addresses and networks of its clients that are of no service.
+        description: The addresses and networks of this store's clients that belong to no service.
         type: list
         elements: str
         default: []
   playing:
-    description: The names of the hosts that take part in this run. A service of which only some do is refused.
+    description: The names of the hosts that take part in this run. A service is refused if only some of its nodes take
+      part.
     type: list
     elements: str
     required: true
@@ -170,8 +172,8 @@ options:
     default: []
   known_clients:
     description:
-      - Clients of any of O(stores) that are not of its service, as addresses or networks. A session of anybody else is
-        refused with C(kvs-session-open), on stores that do not tell their sessions apart.
+      - The addresses or networks of clients that use any of O(stores) but do not belong to that store's service. If a
+        store cannot tell its sessions apart, a session from an unknown client is refused with C(kvs-session-open).
     type: list
     elements: str
     default: []
@@ -180,48 +182,55 @@ options:
     type: str
   kept:
     description:
-      - What this module returned before. A service is refused with C(plan-stale) unless its plan is still that one. A
-        bound that has grown, and what an unfinished run of that plan has done, are no difference.
+      - An earlier result of this module. A service is refused with C(plan-stale) if its plan has changed since. A
+        higher bound does not count as a change, nor does the work of an unfinished run of that plan.
     type: dict
   skip_refused:
     description: Whether the other services may go on if some are refused. See RV(left_out).
     type: bool
     default: false
   server_version:
-    description: The version of the TimeLock servers, which they do not tell. One that is unsafe is refused.
+    description: The version of the TimeLock servers. The servers do not report it. An unsafe version is refused.
     type: str
   repair:
     description:
-      - Whether to plan the repair of migrations that were done by hand, see RV(services), and nothing else.
+      - Whether to plan only the repair of migrations that were done by hand. See RV(services).
     type: bool
     default: false
   fresh_timestamps:
     description:
-      - Whether to take a fresh timestamp of each namespace that TimeLock lists already, and that is a service's own by
-        its record, its configuration, its invalidated store or C(timelock_adopt_namespace). It is consumed; the counter
-        cannot be read otherwise. Not of a service that another run holds, and not in check mode.
+      - Whether to take a fresh timestamp from each namespace that already exists on TimeLock and belongs to a service.
+        The service's record, its configuration, its invalidated store or C(timelock_adopt_namespace) shows that it owns
+        the namespace.
+      - This consumes the timestamp, because the counter cannot be read in any other way.
+      - No timestamp is taken in check mode, or for a service that another run holds.
     type: bool
     default: false
   direction:
-    description: Whether the services are to go to TimeLock, or back from it to their embedded timestamps, or the only
-      one to another namespace there; or whether their nodes stay there, and get another list of its servers.
+    description:
+      - The operation to plan.
+      - V(migrate) moves the services to TimeLock.
+      - V(reverse) moves the services back to their embedded timestamps.
+      - V(rename) moves a single service to another namespace on TimeLock.
+      - V(new list) keeps the nodes on TimeLock, and gives them a new list of its servers.
     type: str
     choices: [migrate, reverse, rename, new list]
     default: migrate
   rename_to:
-    description: That namespace, for V(rename).
+    description: The new namespace, for O(direction=rename).
     type: str
   highest_issued:
     description:
-      - For V(reverse) where TimeLock is lost - a number that no timestamp exceeds, in decimal digits. Where TimeLock
-        gives out a timestamp all the same, as O(fresh_timestamps) asks for it, the service is refused. Empty where no
-        number is named, which will do only where no node ever was on TimeLock.
+      - A number that no issued timestamp exceeds, in decimal digits. Use it with O(direction=reverse) if TimeLock is
+        lost.
+      - The service is refused if TimeLock still issues a timestamp for O(fresh_timestamps).
+      - An empty string gives no number. It is accepted only if no node was ever on TimeLock.
     type: str
   history_hours:
     description:
-      - For so many hours until now it is looked whether the services' timestamps only rose, by what their clients have
-        written down by wall clock. What is found stands in RV(services). With V(0) only that is looked for which goes
-        on now.
+      - The number of past hours in which to check that the services' timestamps only increased. The check reads the
+        timestamps that clients recorded by wall clock, and reports in RV(services). With V(0), it looks only for a
+        problem that is still going on.
     type: int
     default: 0
 attributes:
@@ -259,35 +268,35 @@ EXAMPLES = r"""
 
 RETURN = r"""
 boot_id:
-  description: What tells the machine on which the plan was made, and its boot, from any other. Empty where the system
-    does not say.
+  description: The unique ID of the machine and boot on which the plan was made. Empty if the system does not report
+    one.
   returned: success
   type: str
 services:
-  description: The plan of each service of which a node takes part, by its name. Holds no secret.
+  description: The plan of each service that has a node in this run, by service name. Contains no secrets.
   returned: success
   type: dict
   contains:
     todo:
       description:
-        - V(migrate), V(reverse), V(nothing) (done already), V(new) (it has never run, so there is nothing to hand
-          over), V(refused), or with O(repair) V(left alone).
+        - The planned action. One of V(migrate), V(reverse), V(rename), V(new list), V(nothing) (already done), V(new)
+          (the service has never run, so there is nothing to hand over), V(refused), or with O(repair) V(left alone).
       type: str
     refusals:
-      description: Why it is refused, each with C(code), C(found), C(do) and C(msg).
+      description: The reasons why the service is refused, each with C(code), C(found), C(do) and C(msg).
       type: list
       elements: dict
     drifted:
-      description: Nodes that were switched to TimeLock and no longer are, or that run on the old service still, as
-        refusals. They do not speak against a run.
+      description: The nodes that were switched to TimeLock but no longer use it, or that still run on the old timestamp
+        service. The entries have the format of refusals, but do not block a run.
       type: list
       elements: dict
     notes:
-      description: What was accepted all the same, in sentences.
+      description: Notes on findings that the plan accepted, in sentences.
       type: list
       elements: str
     version:
-      description: The version of its AtlasDB client.
+      description: The version of the service's AtlasDB client.
       type: str
     migration:
       description: Who invalidates the store, V(manual) (a run) or V(automated) (the client's own migration).
@@ -300,21 +309,22 @@ services:
       type: dict
     repair:
       description:
-        - What is left to repair of a migration that was done by hand. V(backup) - the backup stands where AtlasDB does
-          not look. V(rest) - the store was invalidated, and no client brought to TimeLock. Null where there is nothing.
+        - The repair that a migration done by hand still needs. V(backup) means that the backup is stored where AtlasDB
+          does not look for it. V(rest) means that the store was invalidated, but no client was moved to TimeLock. Null
+          if no repair is needed.
       type: str
     repairing:
-      description: The same, with O(repair); else null.
+      description: The value of RV(services.repair) if O(repair) is set. Otherwise null.
       type: str
     resuming:
-      description: Whether a run is on record that did not finish.
+      description: Whether the record shows an unfinished run.
       type: bool
     nodes:
       description: The nodes, in the group's order.
       type: list
       elements: str
     coordinator:
-      description: The node that speaks for the service in a play.
+      description: The node that acts for the whole service in a play.
       type: str
     nodes_to_stop:
       description: The nodes that are not on TimeLock yet.
@@ -324,7 +334,7 @@ services:
       description: Where each node takes its timestamps from, as its configuration says.
       type: dict
     namespace:
-      description: The namespace; the new one where that is to change.
+      description: The namespace. For a rename, this is the new namespace.
       type: str
     store:
       description: The state of the key-value service's bound, as RV(atlasdb.timelock.timestamp_info#module:state).
@@ -336,36 +346,40 @@ services:
       description: The bound that was kept when it was invalidated, or null.
       type: int
     corroboration:
-      description: What else the key-value service holds, see RV(atlasdb.timelock.timestamp_info#module:corroboration).
+      description: Other timestamps in the key-value service. See
+        RV(atlasdb.timelock.timestamp_info#module:corroboration).
       type: list
       elements: dict
     identity:
-      description: What tells this key-value service from every other.
+      description: The unique identity of the key-value service.
       type: dict
     trust:
       description:
-        - Whether it has to show who it is. V(verified); V(unnamed), where an authority vouches for its certificate,
-          for whichever host; V(off), where O(stores[].kvs.validate_certs) is; V(none), where no certificate is asked
-          for. Null where no configuration says where it is.
+        - How the certificate of the key-value service is verified. Null if no configuration gives the store's address.
+        - V(verified) - the certificate and the host name are verified.
+        - V(unnamed) - the certificate is verified, but the host name is not.
+        - V(off) - O(stores[].kvs.validate_certs) is false.
+        - V(none) - no certificate is required.
       type: str
     use_unseen:
       description:
-        - Why nobody could see that the running service writes to that very key-value service, as a sentence; null where
-          that was seen.
+        - Why the plan could not confirm that the running service writes to this key-value service, in a sentence. Null
+          if the plan confirmed it.
       type: str
     timelock:
       description:
-        - V(free) or V(listed), as TimeLock has no namespace of that name or has one; V(unusable) where TimeLock is, no
-          server is named, or it gave no timestamp of it.
+        - The state of the namespace on TimeLock. V(free) means that it does not exist, and V(listed) that it does.
+          V(unusable) means that TimeLock is unusable, no server is named, or TimeLock issued no timestamp for the
+          namespace.
       type: str
     fresh_timestamp:
-      description: A timestamp that was taken of the namespace, with O(fresh_timestamps), or null.
+      description: The timestamp taken from the namespace with O(fresh_timestamps), or null.
       type: int
     up:
-      description: For each node whether its process runs and is healthy; null where nobody could look.
+      description: Whether each node's process is running and healthy. Null for a node that could not be inspected.
       type: dict
     proofs:
-      description: For each node whether the probe C(process), and the store's list of C(sessions), sees it now.
+      description: Whether each node is visible now to the C(process) probe, and in the store's list of C(sessions).
       type: dict
     sessions_seen:
       description: The nodes that the store's list of sessions shows, or showed before an unfinished run stopped them.
@@ -373,29 +387,30 @@ services:
       elements: str
     view:
       description:
-        - Where the sessions are seen. C(kind) is V(store) (by the store), V(hosts) (on its C(hosts), named here) or
-          V(nodes) (on the nodes' own hosts); C(addresses) and C(ports) are where clients connect to; C(unseen) are
-          sentences on what nobody looked at. Null where the store cannot be asked.
+        - How the sessions are observed. Null if the store cannot be queried.
+        - C(kind) is V(store) (by the store itself), V(hosts) (on the store's hosts, listed in C(hosts)) or V(nodes) (on
+          the nodes' own hosts).
+        - C(addresses) and C(ports) are where clients connect. C(unseen) lists what was not inspected, in sentences.
       type: dict
     addresses:
-      description: The C(addresses) of its nodes in RV(clients).
+      description: The C(addresses) of the service's nodes in RV(clients).
       type: list
       elements: str
     known_clients:
       description:
         - O(known_clients), O(stores[].known_clients), and the addresses of other services' nodes that may have sessions
-          at its key-value service.
-          Not of those that may be this service under another name, unless that was accepted.
+          at this key-value service. A service that may be this one under another name is left out, unless
+          C(timelock_accept_unproven) is set.
       type: list
       elements: str
     record:
-      description: What earlier runs wrote down, with C(epoch) and C(holder) of the lock; null where there is none.
+      description: The record of earlier runs, with the C(epoch) and C(holder) of the lock. Null if there is no record.
       type: dict
     digests:
-      description: By node, what tells the content of its configuration files from any other.
+      description: A digest of each node's configuration files, by node.
       type: dict
     diffs:
-      description: By node, how its configuration files would change, without secrets.
+      description: The planned changes to each node's configuration files, by node, without secrets.
       type: dict
 servers:
   description: The TimeLock servers that the plan is for.
@@ -408,7 +423,7 @@ left_out:
   type: list
   elements: str
 refused:
-  description: Whether anything is refused that is not left out.
+  description: Whether anything is refused, apart from the services in RV(left_out).
   returned: success
   type: bool
 reasons:
@@ -422,15 +437,14 @@ refusals:
   type: list
   elements: dict
 clients:
-  description: >-
-    For each service that may use a store which others use as well, the C(addresses) of its nodes, those of its
-    C(store), null where that is not known, and the C(keyspace) that its configuration names.
+  description: An entry for each service that may share its store with others. It has the C(addresses) of the service's
+    nodes, the addresses of its C(store) (null if unknown), and its configured C(keyspace).
   returned: success
   type: dict
 depends:
-  description: >-
-    Who takes timestamps from whom, each with C(dependent), the C(server) that its configuration names, and C(provider),
-    null where no service of the inventory is there.
+  description: The services that take timestamps from another service. Each entry has the C(dependent), the C(server)
+    that its configuration names, and the C(provider). The provider is null if no service of the inventory runs at that
+    server.
   returned: success
   type: list
   elements: dict
@@ -440,9 +454,8 @@ table:
   type: list
   elements: str
 diff_lines:
-  description: >-
-    How the configuration files would change, as lines of text; nodes whose files change alike share one diff, and stand
-    above it.
+  description: The planned changes to the configuration files, as lines of text. Nodes with the same changes share one
+    diff, and are listed above it.
   returned: success
   type: list
   elements: str

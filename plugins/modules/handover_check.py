@@ -9,48 +9,53 @@ module: handover_check
 short_description: Check the results of one step of a handover before the next
 version_added: 0.1.0
 description:
-  - Looks at results of other modules, and at nothing else. Connects to nothing and changes nothing.
+  - Checks only the results of other modules. Connects to nothing and changes nothing.
   - No effect relies on this module alone. M(atlasdb.timelock.timestamp_invalidate),
     M(atlasdb.timelock.timestamp_restore) and M(atlasdb.timelock.node_online) take what they depend on as arguments, and
     refuse by themselves if a task was skipped.
 options:
   that:
     description:
-      - What is judged, one after the other.
-      - V(planned) - O(plan), made anew for one service, refuses nothing.
-      - V(timelock_above) - TimeLock is above the backup of the store of O(plan), and above what it gave out before, by
-        O(fresh_timestamp).
-      - V(nodes) - a step succeeded on each of O(nodes), by its O(results). Returns RV(proofs).
-      - V(in_time) - the service of O(plan), whose store is active, has been down for no more than O(limit).
-      - V(bound) - O(store) has a usable bound, and nothing else known is above it. What a node wrote down that was
-        started to migrate itself must be below O(fresh_timestamp), where that is given. Returns RV(ts).
-      - V(young) - O(proofs) will still count in a moment. Never refuses; returns RV(young).
-      - V(handed_over) - O(store) is invalidated at the number of O(expected), and O(fresh_timestamp) is above it,
-        and the lock is still the same run's. Returns RV(handover).
-      - V(may_migrate_itself) - O(store) has still the number of O(expected), all nodes of the O(plan) are proved
-        offline by O(proofs), unless it is invalidated already, and O(timelock_proof) shows TimeLock above it, all under
-        the lock of O(run_id) in O(epoch). Returns RV(handover).
-      - V(migrated_itself) - that a client which was started to migrate itself has left all as V(handed_over) wants it,
-        and says so in its O(log). Returns RV(handover).
-      - V(way) - where a service goes whose step failed, by what its O(store) says now, what the O(plan) and
-        O(expected) had read of it, and whether a node was started already, by O(plan) and O(starts). Returns RV(way).
-      - V(left) - how such a service was left, by O(way) and the O(results) of putting O(nodes) back, or where they
-        stay, by what came of the O(stops) and O(starts). Returns RV(words).
-      - V(one_way) - no run that went another way than O(direction), and has not ended, is on record, by the O(lock)
-        that was taken.
-      - V(retreat) - where a service goes whose way back or rename (by O(direction)) failed in O(step), as V(way).
-      - V(reverse_to) - O(fresh_timestamp) is above all that the O(plan) knows of. Returns RV(at_least).
-      - V(given_back) - O(store) is live and guarded, not below O(expected), and the lock is O(run_id)'s in O(epoch).
-        Returns RV(bound), and where that is not half of O(margin) above O(fresh_timestamp) RV(raise_to), unless it was
-        O(raised) already.
-      - V(uses_bound) - as V(nodes), and the bound of O(store), where that is given, has moved since O(expected).
-      - V(rename_at) - O(fresh_timestamp) is above all that the O(plan) knows of. Returns RV(ts).
-      - V(renamed) - all nodes of the O(plan) are proved offline by O(proofs), for O(store) as it was read back,
-        O(timelock_proof) and O(fresh_timestamp) show the new namespace above O(earlier), and nobody took a timestamp of
-        the old one between that and O(later), all under the lock of O(run_id) in O(epoch). Returns RV(handover).
-      - V(other_servers) - whether O(used) and O(servers) are other servers. Never refuses; returns RV(other_servers).
-      - V(one_cluster) - one of the servers that the node O(nodes) uses, O(used), names the leader that has answered
-        O(later).
+      - The checks to run, in order.
+      - V(planned) - checks that O(plan), made again for one service, has no refusals.
+      - V(timelock_above) - checks that O(fresh_timestamp) is above the store's backup in O(plan), and above the
+        timestamps that TimeLock issued before.
+      - V(nodes) - checks in O(results) that a step succeeded on each of O(nodes). Returns RV(proofs).
+      - V(in_time) - checks that the service of O(plan) has been down for no longer than O(limit). Applies only while
+        the store is active, and no node was started to migrate itself.
+      - V(bound) - checks that O(store) has a usable bound, and that no other known timestamp is above it. If a node was
+        started to migrate itself, the timestamps that it recorded must be below O(fresh_timestamp), if given. Returns
+        RV(ts).
+      - V(young) - reports whether O(proofs) will still be valid in a moment. Never refuses. Returns RV(young).
+      - V(handed_over) - checks that O(store) is invalidated at the bound in O(expected), that O(fresh_timestamp) is
+        above that bound, and that the same run still holds the lock. Returns RV(handover).
+      - V(may_migrate_itself) - checks that O(store) still has the bound in O(expected), and that O(timelock_proof)
+        shows TimeLock above that bound. O(proofs) must show all nodes of O(plan) offline, unless the store is already
+        invalidated. All of this must be under the lock of O(run_id) and O(epoch). Returns RV(handover).
+      - V(migrated_itself) - makes the check V(handed_over) after a client was started to migrate itself. The client's
+        O(log) must also show the migration. Returns RV(handover).
+      - V(way) - decides how to recover a service after a failed step. Compares the current O(store) with the earlier
+        readings in O(plan) and O(expected). Uses O(plan) and O(starts) to see whether a node was already started.
+        Returns RV(way).
+      - V(left) - describes the state in which a failed service was left. Uses O(way) and the O(results) of putting
+        O(nodes) back. If the nodes are not put back, uses O(stops) and O(starts). Returns RV(words).
+      - V(one_way) - checks that the record in O(lock) shows no unfinished run in a direction other than O(direction).
+      - V(retreat) - decides how to recover a service whose reverse migration or rename (see O(direction)) failed in
+        O(step). Returns RV(way).
+      - V(reverse_to) - checks that O(fresh_timestamp) is above every timestamp in O(plan). Returns RV(at_least).
+      - V(given_back) - checks that the bound of O(store) is live, guarded and not below O(expected), and that O(run_id)
+        holds the lock in O(epoch). Returns RV(bound). If the bound is less than half of O(margin) above
+        O(fresh_timestamp), returns RV(raise_to), or refuses if the bound was already O(raised).
+      - V(uses_bound) - makes the check V(nodes). If O(store) is given, its bound must also have increased since
+        O(expected).
+      - V(rename_at) - checks that O(fresh_timestamp) is above every timestamp in O(plan). Returns RV(ts).
+      - V(renamed) - checks that O(proofs) show all nodes of O(plan) offline, for the O(store) that was read back.
+        O(timelock_proof) and O(fresh_timestamp) must show the new namespace above O(earlier). No client may have taken
+        a timestamp from the old namespace between O(earlier) and O(later). All of this must be under the lock of
+        O(run_id) and O(epoch). Returns RV(handover).
+      - V(other_servers) - reports whether O(used) differs from O(servers). Never refuses. Returns RV(other_servers).
+      - V(one_cluster) - checks that a server in O(used) names the leader that answered in O(later). O(nodes) is the one
+        node that uses these servers.
     type: list
     elements: str
     choices:
@@ -94,18 +99,18 @@ options:
     elements: str
     default: []
   results:
-    description: For each of O(nodes), in that order, the result of the step there. Empty for a node that was left
-      out. With V(left) what came of putting it back, or of configuring it before its start.
+    description: The result of the step on each of O(nodes), in the same order. Empty for a node that was left out. For
+      V(left), this is the result of putting the node back, or of configuring it before its start.
     type: list
     elements: dict
     default: []
   stops:
-    description: For each of O(nodes), in that order, what came of stopping it; empty where it was not tried.
+    description: The result of stopping each of O(nodes), in the same order. Empty for a node if no stop was tried.
     type: list
     elements: dict
     default: []
   starts:
-    description: The same of starting it.
+    description: The result of starting each of O(nodes), in the same order. Empty for a node if no start was tried.
     type: list
     elements: dict
     default: []
@@ -115,24 +120,25 @@ options:
     elements: dict
     default: []
   max_proof_age:
-    description: How old one may be when it is used, in seconds.
+    description: The maximum age of a proof when it is used, in seconds.
     type: float
     default: 300.0
   elapsed:
     description: For how many seconds the service has been down.
     type: float
   limit:
-    description: For how many seconds it may be down. V(0) is no limit.
+    description: The maximum downtime of the service, in seconds. V(0) is no limit.
     type: float
   moved:
-    description: Whether the namespace moved by more than the run's own calls.
+    description: Whether the namespace advanced by more than the timestamps that the run itself took.
     type: bool
     default: true
   earlier:
     description: A result of M(atlasdb.timelock.timelock_info) with a fresh timestamp and its proof.
     type: dict
   later:
-    description: Another one, of later; for V(nodes) that by which O(moved) was found, or why there is none.
+    description: A later result of M(atlasdb.timelock.timelock_info). For V(nodes), this is the result that O(moved)
+      comes from, or the failure of that call.
     type: dict
   margin:
     description: How far the bound is to be above TimeLock, in decimal digits.
@@ -141,7 +147,7 @@ options:
     description: The run that must have the lock.
     type: str
   epoch:
-    description: The epoch of its lock.
+    description: The epoch of the run's lock.
     type: int
   timelock_proof:
     description:
@@ -161,28 +167,28 @@ options:
     description: The result of raising the bound, where that was tried.
     type: dict
   way:
-    description: RV(way) of the earlier judgement V(way).
+    description: The RV(way) that the earlier check V(way) returned.
     type: str
   playbook:
-    description: The playbook that the run is of, for V(left), which says to run it again.
+    description: The playbook of this run. V(left) tells the user to run it again.
     type: str
     default: migrate.yml
   log:
     description:
-      - The lines in which a client's log tells of its own migration, for V(migrated_itself), each after its number and
-        a colon, as C(grep -n) has them. By default not asked.
+      - The lines of a client's log about its own migration, for V(migrated_itself). Each starts with its line number
+        and a colon, as from C(grep -n). By default the log is not checked.
     type: list
     elements: str
   log_before:
     description:
-      - The same of before its start, which do not count.
+      - The lines of O(log) from before the client's start. They are ignored.
     type: list
     elements: str
     default: []
   repairing:
     description:
-      - What is repaired, as RV(atlasdb.timelock.fleet_plan#module:services) has it. The state that is repaired is then
-        no reason against it.
+      - The repair in progress, from RV(atlasdb.timelock.fleet_plan#module:services). The state under repair is then not
+        refused.
     type: str
   accept_unproven:
     description: Why a proof may be missing.
@@ -193,7 +199,7 @@ options:
     elements: str
     default: []
   servers:
-    description: Those of the list that it is to have.
+    description: The URLs of the TimeLock servers that the node should use.
     type: list
     elements: str
     default: []
@@ -231,7 +237,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 at:
-  description: When it was judged, by the controller's clock, in seconds since 1970 (UTC).
+  description: The time of the check, by the controller's clock, in seconds since 1970 (UTC).
   returned: always, by the action
   type: float
   sample: 1795780800.25
@@ -246,30 +252,31 @@ ts:
   type: str
   sample: "5000000"
 ts_above:
-  description: The number above it, in decimal digits.
+  description: RV(ts) plus one, in decimal digits.
   returned: for O(that=bound)
   type: str
   sample: "5000001"
 young:
-  description: Whether all are.
+  description: Whether all of O(proofs) will still be valid in a moment.
   returned: for O(that=young)
   type: bool
 at_least:
-  description: The bound to restore at least, in decimal digits.
+  description: The minimum value of the restored bound, in decimal digits.
   returned: for O(that=reverse_to)
   type: str
   sample: "15000001"
 bound:
-  description: The bound that was given back, in decimal digits.
+  description: The restored bound, in decimal digits.
   returned: for O(that=given_back)
   type: str
 raise_to:
-  description: The bound to raise it to, in decimal digits; null where TimeLock is well below it.
+  description: The value to raise the bound to, in decimal digits. Null if TimeLock is well below the bound.
   returned: for O(that=given_back)
   type: str
   sample: "15000001"
 handover:
-  description: What M(atlasdb.timelock.node_online) wants before a node may start on TimeLock, or the new namespace.
+  description: The proof that M(atlasdb.timelock.node_online) requires to start a node on TimeLock, or on the new
+    namespace.
   returned: for O(that=handed_over), O(that=may_migrate_itself), O(that=migrated_itself) and O(that=renamed)
   type: dict
 accepted_unproven:
@@ -278,14 +285,18 @@ accepted_unproven:
   type: str
 way:
   description:
-    - V(untouched) - the run never had the lock. V(back) - the store is active. V(forward) - the store is invalidated.
-      V(older) - the store is active, below what was read of it before. V(reactivated) - it is active, and a node may
-      run on TimeLock already. V(itself) - it is active, and a node may
-      invalidate it at any moment. V(repair) - the backup is still where no client looks for it. V(shut_out) - the old
-      login of the nodes could not be let in again. V(unknown) - the store cannot be read, or its bound could not be
-      raised.
-    - Of a way back or a rename V(back) - its nodes go on as before, V(as_left) or V(half_renamed) - the next run goes
-      on.
+    - How to recover the service after a failed step.
+    - V(untouched) - the run never had the lock.
+    - V(back) - the store is active.
+    - V(forward) - the store is invalidated.
+    - V(older) - the store is active, and its bound is below an earlier reading.
+    - V(reactivated) - the store is active, and a node may already run on TimeLock.
+    - V(itself) - the store is active, and a node may invalidate it at any moment.
+    - V(repair) - the backup is still where no client looks for it.
+    - V(shut_out) - the old login of the nodes could not be enabled again.
+    - V(unknown) - the store cannot be read, or its bound could not be raised.
+    - For a reverse migration or a rename, V(back) means that the nodes run as before. V(as_left) and V(half_renamed)
+      mean that the next run continues the work.
   returned: for O(that=way), O(that=retreat) and O(that=left)
   type: str
 as_it_was:
@@ -293,12 +304,12 @@ as_it_was:
   returned: for O(that=left)
   type: bool
 words:
-  description: How the service was left, for a person.
+  description: A message that describes the state in which the service was left.
   returned: for O(that=left)
   type: str
   sample: "put back: the service runs as before"
 code:
-  description: What was refused, as one of the collection's codes.
+  description: The refusal code.
   returned: when refused
   type: str
   sample: node-lost
@@ -311,7 +322,7 @@ do:
   returned: when refused
   type: str
 other_servers:
-  description: Whether the node uses other servers than the list has.
+  description: Whether O(used) differs from O(servers).
   returned: for V(other_servers)
   type: bool
 """

@@ -6,28 +6,28 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: handover_record
-short_description: Take, write and give back the record of a service
+short_description: Lock, update and release the record of a service
 version_added: 0.1.0
 description:
-  - The record is one small row per service in a schema C(atlasdb_timelock) of the service's own key-value service. It
-    holds the lock that keeps two runs from one service, an epoch that grows with each run that takes it, and what the
-    runs wrote down.
+  - The record is one small row per service, in the schema C(atlasdb_timelock) of the service's own key-value service.
+    It holds a lock, an epoch, and the data that runs recorded. The lock allows one run at a time for the service. The
+    epoch increases with each run that takes the lock.
   - Every effect of a run depends on its epoch. A run that has lost the lock can have no late effects.
 options:
   service:
-    description: The name of the service, for what is said to people.
+    description: The name of the service, used in messages.
     type: str
     required: true
   state:
     description:
       - V(taken) takes the lock with the next epoch, or keeps it where O(run_id) has it already.
-      - V(noted) writes O(changes) while O(run_id) and O(epoch) have the lock.
-      - V(released) does the same and gives the lock back. The record stays.
+      - V(noted) writes O(changes) if O(run_id) still holds the lock in O(epoch).
+      - V(released) works like V(noted), and also releases the lock. The record stays.
     type: str
     choices: [taken, noted, released]
     required: true
   run_id:
-    description: The name of this run, which no other run has.
+    description: The unique ID of this run.
     type: str
     required: true
   epoch:
@@ -35,38 +35,38 @@ options:
     type: int
   holder:
     description:
-      - Who takes the lock, to be shown to whoever finds it taken.
-      - By default C(user), C(host), C(pid), C(start), C(boot_id) and C(pid_namespace) of the Ansible process on the
-        controller, the time C(since), and the C(life_sign), a file that a run of the roles keeps locked.
+      - The holder of the lock. Other runs show this if they find the service locked.
+      - The default has the C(user), C(host), C(pid), C(start), C(boot_id) and C(pid_namespace) of the Ansible process
+        on the controller. It also has the time C(since), and C(life_sign), a file that a run of the roles keeps locked.
     type: dict
   take_over:
     description:
       - The run to take the lock away from. Make sure that it has ended, since its effects so far stay.
-      - A run of the same user on the same boot of the same machine whose process does not exist any more is taken over
-        without being named.
+      - A run's lock is taken over without this option if its process no longer exists, and it had the same user,
+        machine and boot.
     type: str
   obeyed_epoch:
     description:
-      - The highest epoch that any node of the service has obeyed, which V(taken) goes beyond. A record that came back
-        with an older copy of its store is behind it, and nodes do not obey a lower one.
+      - The highest epoch that any node of the service has accepted. V(taken) takes a higher epoch, because nodes refuse
+        a lower one. The record can be behind the nodes if the store was restored from an older copy.
     type: int
     default: 0
   planned_epoch:
     description:
-      - For V(taken), the epoch that was on record when the service was planned, V(0) where there was no record. Where
-        another run has taken the lock since, what the plan saw may no longer be so, and it is refused as C(plan-stale).
-      - By default the lock is taken whoever had it in between.
+      - The epoch in the record when the service was planned, or V(0) if there was no record. If another run has taken
+        the lock since, the plan may be out of date, and V(taken) refuses with C(plan-stale).
+      - By default the lock is taken even if another run held it in between.
     type: int
   changes:
     description:
-      - What to write into the document, by key. C(numbers) is a dictionary of timestamps that only grow; above the
-        largest of them every restored bound ends.
+      - The values to write into the document, by key. C(numbers) is a dictionary of timestamps that can only increase.
+        A restored bound is always above the largest of them.
     type: dict
     default: {}
   kvs_identity:
     description:
-      - What RV(atlasdb.timelock.timestamp_info#module:identity) said of the key-value service earlier. Another one, or
-        the same at an earlier position, is refused as C(kvs-identity), and nothing is written.
+      - An earlier RV(atlasdb.timelock.timestamp_info#module:identity) of the key-value service. If the store is now a
+        different one, or at an earlier position, the module refuses with C(kvs-identity) and writes nothing.
     type: dict
 extends_documentation_fragment:
   - atlasdb.timelock.kvs
@@ -76,7 +76,7 @@ attributes:
     description: Says what would be on record, and writes nothing.
     support: full
   diff_mode:
-    description: The record is no configuration of the user's; it is returned instead.
+    description: Shows no diff, because the record is not user configuration. The module returns the record instead.
     support: none
 seealso:
   - module: atlasdb.timelock.timestamp_info
@@ -123,7 +123,7 @@ epoch:
 holder:
   description:
     - Who has the lock, or null.
-    - When C(operator-locked) was refused, the run that has it.
+    - The run that holds the lock, if the module refuses with C(operator-locked).
   returned: success, or when refused for it
   type: dict
   sample:
@@ -133,7 +133,7 @@ holder:
     pid: 4711
     since: "2026-11-22T16:00:00Z"
 document:
-  description: What is on record.
+  description: The content of the record.
   returned: success
   type: dict
   sample:
@@ -141,7 +141,7 @@ document:
     numbers:
       bound: "5000000"
 code:
-  description: What was refused, as one of the collection's codes.
+  description: The refusal code.
   returned: when refused
   type: str
   sample: operator-locked

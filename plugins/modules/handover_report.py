@@ -6,24 +6,25 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: handover_report
-short_description: Keep what a run planned, did, saw and proved, and how it ended
+short_description: Write the report of a run
 version_added: 0.1.0
 description:
-  - Writes the report of a run, as JSON in the format of C(docs/json.md), and as a page of HTML that needs nothing else.
-    Both are readable by their owner alone, and are written atomically, always on the controller.
-  - What was done, seen and proved comes from the run's journal in O(directory), C(RUN.jsonl), as far as it goes.
-  - Also writes the reports of runs that were killed, and wrote none. All of such a report comes from the journal.
+  - Writes the report of a run, as JSON in the format of C(docs/json.md), and as a self-contained HTML page. Both are
+    readable by their owner alone, and are written atomically, always on the controller.
+  - The report shows the run's plan and outcome. It also shows the actions, observations and proofs that were recorded
+    in the run's journal, C(RUN.jsonl) in O(directory).
+  - Also writes the missing reports of runs that were killed. Such a report comes entirely from the journal.
   - The page has charts if the Python package pygal is installed. It always has the same data in tables.
   - Changes no service, so C(changed) is always false.
 options:
   directory:
-    description: The folder for the reports of all runs. It is made, for its owner alone, where there is none.
+    description: The folder for the reports of all runs. If it is missing, it is created with access for its owner only.
     type: path
     required: true
   plan:
     description:
       - The result of M(atlasdb.timelock.fleet_plan), with C(run_id) added, which names the files.
-      - Without it, no reports are written but those of runs that were killed.
+      - If omitted, only the reports of killed runs are written.
     type: dict
   verdict:
     description: How the run ended, as P(atlasdb.timelock.run_verdict#filter) says it. Required with O(plan).
@@ -34,7 +35,7 @@ options:
       - Required with O(plan).
     type: str
   server_version:
-    description: The version of TimeLock's servers, where it was declared. Without, the report says that nobody knew it.
+    description: The declared version of the TimeLock servers. If omitted, the report shows the version as unknown.
     type: str
   validate_certs:
     description: Whether the certificates of TimeLock's servers were checked.
@@ -68,21 +69,21 @@ EXAMPLES = r"""
 
 RETURN = r"""
 path:
-  description: Where the report lies as JSON, or would.
+  description: The path of the JSON report, or the path that it would have.
   returned: with O(plan)
   type: str
   sample: /var/log/timelock-reports/20261122T180454Z-1046d7.json
 page:
-  description: Where it lies as a page.
+  description: The path of the HTML report.
   returned: with O(plan)
   type: str
   sample: /var/log/timelock-reports/20261122T180454Z-1046d7.html
 summary:
-  description: The run, and how each service ended, for a program that keeps no files of the controller.
+  description: A summary of the run and of each service's outcome, for programs that do not keep the controller's files.
   returned: success, with O(plan)
   type: dict
 killed:
-  description: The pages of the reports that were written of runs that were killed.
+  description: The HTML reports that were written for killed runs.
   returned: success
   type: list
   elements: str

@@ -27,24 +27,26 @@ options:
         (M(atlasdb.timelock.timestamp_invalidate)). Returns RV(proofs).
       - V(read_back) - reads store and TimeLock, and returns RV(handover).
       - V(restart_first) - waits until the first node takes timestamps from TimeLock. Returns RV(fresh_timestamp).
-      - V(let_migrate) - writes down that a client may invalidate the store itself, where V(invalidate) could. Returns
-        RV(first_handover).
-      - V(migrated) - waits until it has, and takes timestamps from TimeLock. Returns RV(store) and RV(fresh_timestamp).
-      - V(report) - sees that the other nodes serve, writes down the end, and gives the lock back. Returns RV(epoch).
+      - V(let_migrate) - records that a client may invalidate the store itself. The conditions are the same as for
+        V(invalidate). Returns RV(first_handover).
+      - V(migrated) - waits until the client has invalidated the store, and takes timestamps from TimeLock. Returns
+        RV(store) and RV(fresh_timestamp).
+      - V(report) - checks that the other nodes serve, records the outcome, and releases the lock. Returns RV(epoch).
       - V(quiet_stop) - proves that nobody uses the store, nor the namespace that the service leaves. Returns
         RV(proofs), RV(left), RV(written) and RV(young).
-      - V(reverse_restore) - sees that every node has its embedded configuration, and makes the bound live above the
+      - V(reverse_restore) - checks that every node has its embedded configuration, and makes the bound live above the
         last timestamp of TimeLock (M(atlasdb.timelock.timestamp_restore)). Returns RV(bound) and RV(configured).
-      - V(reverse_raise) - reads the bound back, and raises it where TimeLock has come near to it. Returns RV(bound),
+      - V(reverse_raise) - reads the bound back, and raises it if TimeLock has come close to it. Returns RV(bound),
         RV(store) and RV(given_out).
-      - V(reverse_start_first) - waits until the first nodes take timestamps from that bound.
-      - V(reverse_start_others) - sees that every node serves. Returns RV(proofs) and RV(young).
+      - V(reverse_start_first) - waits until the first nodes take timestamps from the restored bound.
+      - V(reverse_start_others) - checks that every node serves. Returns RV(proofs) and RV(young).
       - V(reverse_open) - opens the store for a later migration.
-      - V(reverse_report) - writes down the end, and gives the lock back. Returns RV(epoch).
+      - V(reverse_report) - records the outcome, and releases the lock. Returns RV(epoch).
       - V(rename_read) - takes the last timestamp of the old namespace, and writes it down. Returns RV(ts) and RV(left).
       - V(rename_read_back) - reads the store and both namespaces, and returns RV(handover).
-      - V(put_back) - of a service in which a step has failed, says where it goes. Returns RV(way) and RV(nodes).
-      - V(leave) - says how it was left, and writes that down. Returns RV(words) and RV(as_it_was).
+      - V(put_back) - decides how to recover a service after a failed step. Returns RV(way) and RV(nodes).
+      - V(leave) - describes and records the state in which the failed service was left. Returns RV(words) and
+        RV(as_it_was).
     type: str
     choices:
       - lock
@@ -80,23 +82,23 @@ options:
     default: []
   stopped:
     description:
-      - What M(atlasdb.timelock.node_offline) said of each node that had to stop, in the plan's order; for
-        O(step=put_back) and O(step=leave) of each node of the service.
+      - The result of M(atlasdb.timelock.node_offline) for each node that had to stop, in the plan's order. For
+        O(step=put_back) and O(step=leave), the list covers every node of the service.
     type: list
     elements: dict
     default: []
   configured:
-    description: What M(atlasdb.timelock.node_online) said of giving each node its embedded configuration.
+    description: The results of M(atlasdb.timelock.node_online) from giving each node its embedded configuration.
     type: list
     elements: dict
     default: []
   started:
-    description: What M(atlasdb.timelock.node_online) said of starting each node that the step is about.
+    description: The results of M(atlasdb.timelock.node_online) from starting each node of this step.
     type: list
     elements: dict
     default: []
   put_back:
-    description: What M(atlasdb.timelock.node_online) said of putting each node back.
+    description: The results of M(atlasdb.timelock.node_online) from putting each node back.
     type: list
     elements: dict
     default: []
@@ -122,25 +124,25 @@ options:
     description: The result of the last step before a node starts.
     type: dict
   serving:
-    description: The result of the last step that has seen nodes serve.
+    description: The result of the last step that confirmed that nodes serve.
     type: dict
   failure:
-    description: The step that has failed, and whether anybody knows what came of it.
+    description: The step that failed, and whether its outcome is known.
     type: dict
   chosen:
     description: The result of the step V(put_back).
     type: dict
   let_in:
-    description: The result of M(atlasdb.timelock.kvs_login), where it was to let the old login in again.
+    description: The result of M(atlasdb.timelock.kvs_login), if it was called to enable the old login again.
     type: dict
 extends_documentation_fragment:
   - atlasdb.timelock.attributes
 attributes:
   check_mode:
-    description: As the modules that the step consists of.
+    description: Behaves like the modules that the step calls.
     support: full
   diff_mode:
-    description: Shows what the step has changed, one after the other.
+    description: Shows the changes of the step, in order.
     support: full
 seealso:
   - module: atlasdb.timelock.handover_check
@@ -168,7 +170,7 @@ holder:
   returned: for O(step=lock)
   type: dict
 document:
-  description: What is on record.
+  description: The content of the record.
   returned: for O(step=lock) and O(step=prepare)
   type: dict
 ts:
@@ -177,7 +179,7 @@ ts:
   type: str
   sample: "5000000"
 ts_above:
-  description: The number above it, in decimal digits.
+  description: RV(ts) plus one, in decimal digits.
   returned: for O(step=read)
   type: str
   sample: "5000001"
@@ -186,7 +188,8 @@ store:
   returned: where it was read, also when a later judgement refuses
   type: dict
 proofs:
-  description: The proofs that each node is gone or serves, and that nobody else has a session, as far as the step asks.
+  description: The proofs that the step requires. They show that each node is gone or serves, and that nobody else has a
+    session.
   returned: where there are any
   type: list
   elements: dict
@@ -196,7 +199,7 @@ fresh_timestamp:
   type: int
   sample: 5000002
 leader:
-  description: The server that issued it.
+  description: The server that issued RV(fresh_timestamp).
   returned: for O(step=read_back), O(step=rename_read_back) and O(step=let_migrate)
   type: str
 timelock_proof:
@@ -204,7 +207,7 @@ timelock_proof:
   returned: for O(step=fast_forward)
   type: dict
 young:
-  description: Whether the proofs will still count at the next effect.
+  description: Whether the proofs will still be valid at the next effect.
   returned: for O(step=fast_forward), O(step=quiet_stop) and O(step=reverse_start_others)
   type: bool
 accepted_unproven:
@@ -212,11 +215,11 @@ accepted_unproven:
   returned: for steps that want proofs
   type: str
 handover:
-  description: What M(atlasdb.timelock.node_online) wants before a node may start on TimeLock.
+  description: The proof that M(atlasdb.timelock.node_online) requires to start a node on TimeLock.
   returned: for O(step=read_back) and O(step=rename_read_back)
   type: dict
 first_handover:
-  description: The same for the one node whose client is to invalidate the store.
+  description: Like RV(handover), but for the one node whose client will invalidate the store.
   returned: for O(step=let_migrate)
   type: dict
 left:
@@ -224,7 +227,7 @@ left:
   returned: for O(step=quiet_stop) and O(step=rename_read), unless TimeLock is lost
   type: dict
 written:
-  description: The store with what clients have written down last.
+  description: The state of the store, with the last timestamp that clients recorded.
   returned: for O(step=quiet_stop), where the store may not show every client
   type: dict
 bound:
@@ -243,12 +246,13 @@ given_out:
   type: str
   sample: "5000002"
 way:
-  description: Where the service goes, or went.
+  description: How the service is, or was, recovered after a failed step. See
+    RV(atlasdb.timelock.handover_check#module:way).
   returned: for O(step=put_back) and O(step=leave)
   type: str
   sample: back
 nodes:
-  description: The nodes that get back what they had.
+  description: The nodes that are put back to their previous state.
   returned: for O(step=put_back)
   type: list
   elements: str
@@ -257,15 +261,15 @@ as_it_was:
   returned: for O(step=leave)
   type: bool
 words:
-  description: How it was left, in a sentence.
+  description: A message that describes the state in which the service was left.
   returned: for O(step=leave)
   type: str
 step:
-  description: The step to which a refusal belongs, where that is another one.
+  description: The step that a refusal belongs to, if it is not O(step).
   returned: when refused
   type: str
 code:
-  description: What was refused, as one of the collection's codes.
+  description: The refusal code.
   returned: when refused
   type: str
   sample: bound-contradicted

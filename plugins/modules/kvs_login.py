@@ -12,19 +12,19 @@ description:
   - This is the fence of a handover. An unknown client with the old configuration uses the old login. Once that login
     may not log in any more, and its sessions are ended, nothing that such a client does reaches the data.
   - On PostgreSQL V(disabled) sets C(NOLOGIN), and then ends the login's sessions in this database.
-  - On Cassandra no session can be ended. So V(disabled) writes the login's rights to the keyspace and its roles into
-    the record, takes them from the login, waits until every node refuses a session of it, and then sets C(LOGIN =
-    false). V(enabled) gives back what is on record.
+  - Cassandra cannot end a session. There, V(disabled) saves the login's roles and keyspace permissions in the record,
+    and revokes them. It waits until every node refuses a session of the login, and then sets C(LOGIN = false).
+    V(enabled) grants the saved roles and permissions again.
   - Does nothing unless O(run_id) and O(epoch) have the lock of the service.
 options:
   login:
-    description: The login. Never the one in O(kvs.user), and not one that anything else uses.
+    description: The login to disable or enable. It must not be O(kvs.user), and nothing else may use it.
     type: str
     required: true
   state:
     description:
-      - V(disabled) shuts it out, with the sessions that it has.
-      - V(enabled) lets it in again, on condition that the bound is live.
+      - V(disabled) shuts out the login and its open sessions.
+      - V(enabled) lets the login in again, but only if the bound is live.
     type: str
     choices: [disabled, enabled]
     required: true
@@ -33,11 +33,11 @@ options:
     type: str
     required: true
   epoch:
-    description: The epoch with which it took the lock.
+    description: The epoch with which the run took the lock.
     type: int
     required: true
   nodes:
-    description: The nodes that the login was for. V(disabled) wants a proof of each that it is held and gone.
+    description: The nodes that used the login. V(disabled) requires proof that each node is held and gone.
     type: list
     elements: str
     default: []
@@ -88,7 +88,7 @@ before:
     login: orders
     enabled: true
 after:
-  description: The same, read back.
+  description: The login, and whether it can log in, as read back afterwards.
   returned: success
   type: dict
   sample:
@@ -96,18 +96,19 @@ after:
     enabled: false
 sessions:
   description:
-    - Its sessions that were ended, each with C(user), C(application), C(address) and C(port). None on Cassandra.
+    - The login's sessions that were ended, each with C(user), C(application), C(address) and C(port). None on
+      Cassandra.
   returned: success
   type: list
   elements: dict
   sample: []
 ended:
-  description: The same in words, empty where there was none.
+  description: The ended sessions as text. Empty if there were none.
   returned: success
   type: str
   sample: 8 of orders (PostgreSQL JDBC Driver) from 10.0.0.17
 code:
-  description: What was refused, as one of the collection's codes.
+  description: The refusal code.
   returned: when refused
   type: str
   sample: fence-denied

@@ -6,21 +6,21 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: kvs_sessions_info
-short_description: Look at who has a session at a key-value service
+short_description: List the sessions at a key-value service
 version_added: 0.1.0
 description:
-  - Lists the sessions that others than this collection have in the database of an AtlasDB service.
+  - Lists the sessions in the database of an AtlasDB service, except this collection's own.
   - If there is none, returns the proof of that, which M(atlasdb.timelock.timestamp_invalidate) and
     M(atlasdb.timelock.timestamp_restore) need.
-  - Refuses a standby, since it does not see the service's sessions.
-  - Cassandra itself shows only CQL clients, and only from 4.0 on. With O(host_looks) at all hosts of the cluster, every
-    connection counts as a session. Without them there is no proof.
+  - Refuses a standby, because a standby does not show the service's sessions.
+  - Cassandra itself shows only CQL clients, and only from 4.0 on. If O(host_looks) covers all hosts of the cluster,
+    every connection counts as a session. Otherwise there is no proof.
   - PostgreSQL always shows the sessions of other roles, but their addresses only to a login with C(pg_read_all_stats).
 options:
   ignore_sessions:
     description:
-      - Sessions that are known not to be of an AtlasDB client, such as a monitor's. Both user and application name must
-        be equal.
+      - The sessions to ignore because they are not AtlasDB clients, such as monitoring. Both the user and the
+        application name must match.
     type: list
     elements: dict
     default: []
@@ -30,52 +30,51 @@ options:
         type: str
         required: true
       application:
-        description: What the session calls itself.
+        description: The application name of the session.
         type: str
         required: true
   host_looks:
     description:
-      - For a store that does not show all its sessions itself, what M(atlasdb.timelock.kvs_sockets_info) returned for
-        each of its hosts, as the filter P(atlasdb.timelock.host_looks#filter) gives it.
-      - The proof is as old as the oldest of those that count.
+      - The result of M(atlasdb.timelock.kvs_sockets_info) for each host of the store, from the filter
+        P(atlasdb.timelock.host_looks#filter). Use it for a store that does not show all its sessions itself.
+      - The proof is as old as the oldest result that it uses.
     type: list
     elements: dict
     default: []
   known_clients:
     description:
-      - Clients that are not the service's, as addresses or networks. Their sessions are left out, but not on a store
-        that shows all its sessions itself.
+      - The addresses or networks of clients that do not belong to the service. Their sessions are left out, unless the
+        store shows all its sessions itself.
     type: list
     elements: str
     default: []
   wait:
     description:
-      - For how many seconds to go on looking while there are sessions. Those of a process that has ended may need a
-        moment to go.
+      - Seconds to wait for sessions to close. The sessions of a process may stay for a moment after it ends.
     type: float
     default: 0.0
   seen_before:
     description:
-      - Whether this module saw the service's sessions before its nodes were stopped. Absence proves nothing to a probe
-        that could not see them when they were there.
+      - Whether this module saw the service's sessions before its nodes were stopped. If it could not see them then,
+        their absence now proves nothing.
     type: bool
     default: false
   service:
     description: The service, for the proof.
     type: str
   run_id:
-    description: The run that looks, for the proof. Without it there is no proof.
+    description: The ID of the run, for the proof. If omitted, no proof is returned.
     type: str
   epoch:
     description: The epoch of the run's lock, for the proof.
     type: int
   refuse:
     description:
-      - Whether to fail where there is a session, and where nobody looked at one of the store's hosts.
+      - Whether to fail if there is a session, or if a host of the store was not inspected.
     type: bool
     default: false
   accept_unproven:
-    description: Why hosts that nobody looked at are no reason for O(refuse) to fail.
+    description: The reason for accepting hosts that were not inspected. O(refuse) then does not fail for them.
     type: str
 extends_documentation_fragment:
   - atlasdb.timelock.kvs
@@ -127,42 +126,42 @@ sessions:
       type: str
       sample: orders
     application:
-      description: What the session calls itself.
+      description: The application name of the session.
       type: str
       sample: PostgreSQL JDBC Driver
     address:
-      description: Where it comes from; empty for a local socket, and where the login may not see it.
+      description: The client's address. Empty for a local socket, or if the login may not see it.
       type: str
       sample: 10.0.0.17
     port:
-      description: From which port; -1 for a local socket, null where the login may not see it.
+      description: The client's port. It is -1 for a local socket, and null if the login may not see it.
       type: int
       sample: 49114
     since:
-      description: When it began, on PostgreSQL; null where the login may not see it.
+      description: The start time of the session, on PostgreSQL. Null if the login may not see it.
       type: str
       sample: "2026-12-20T21:40:07Z"
     seconds:
-      description: For how long it has been there, on PostgreSQL; null where the login may not see it.
+      description: The age of the session in seconds, on PostgreSQL. Null if the login may not see it.
       type: float
       sample: 3607.25
     at:
-      description: The end of the connection at the store, where it was seen by its socket alone.
+      description: The store's end of the connection, if the session was seen only as a socket.
       type: str
       sample: 10.0.1.1:9160
 complete:
-  description: Whether every session would have been seen.
+  description: Whether the module was able to see all sessions.
   returned: success
   type: bool
 unseen:
-  description: Which hosts of the store nobody looked at, in sentences; empty where O(host_looks) were at none of them.
+  description: The hosts of the store that were not inspected, in sentences. Empty if O(host_looks) covers none of the
+    store's hosts.
   returned: success
   type: list
   elements: str
 proof:
-  description: >-
-    The proof that there was none, or null where there was one, where not all could be seen, and where there is no
-    O(run_id).
+  description: The proof that there was no session. Null if there was a session, if not all sessions were visible, or
+    without O(run_id).
   returned: success
   type: dict
 identity:
@@ -170,7 +169,7 @@ identity:
   returned: success
   type: dict
 code:
-  description: What was refused, as one of the collection's codes.
+  description: The refusal code.
   returned: when refused
   type: str
   sample: kvs-unreachable

@@ -7,13 +7,13 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: kvs_sockets_info
-short_description: Look at who is connected to a key-value service, on its own host
+short_description: List the connections to a key-value service on one of its hosts
 version_added: 0.1.0
 description:
   - Lists the established TCP connections that came in to a host, as its kernel knows them. On Cassandra most clients of
     AtlasDB use the Thrift port, which no view of the store itself shows.
-  - For a task on a host of the key-value service. M(atlasdb.timelock.fleet_plan) and
-    M(atlasdb.timelock.kvs_sessions_info) take the looks at all of them together.
+  - Run this module on a host of the key-value service. M(atlasdb.timelock.fleet_plan) and
+    M(atlasdb.timelock.kvs_sessions_info) combine the results from all its hosts.
   - Writes nothing. Uses nothing but Python's standard library, and needs no rights.
 author:
   - the atlasdb.timelock authors (!UNKNOWN)
@@ -26,8 +26,8 @@ options:
     default: []
   wait:
     description:
-      - For how many seconds to go on looking while there are connections that O(known) does not name. Those of a
-        process that has ended may need a moment to go.
+      - Seconds to wait for connections to close, except those from O(known). The connections of a process may stay for
+        a moment after it ends.
     type: float
     default: 0.0
   known:
@@ -44,16 +44,16 @@ options:
     default: []
 attributes:
   action:
-    description: Is an action - one module runs on the host, and the controller stamps what it saw.
+    description: Has an action plugin. One module runs on the host, and the controller adds the time to its result.
     support: full
   check_mode:
-    description: It only looks, in check mode as well.
+    description: The module only reads, in any mode.
     support: full
   diff_mode:
     description: Nothing changes.
     support: none
   platform:
-    description: Where it can run. The host needs Linux.
+    description: The supported platforms. The host needs Linux.
     platforms: posix
     support: full
 notes:
@@ -78,7 +78,7 @@ sockets:
   elements: dict
   sample: [{local: "10.0.1.1:9160", remote: "10.0.0.17:49114"}]
 listening:
-  description: The local ends of what listens, as C(ip:port).
+  description: The local addresses of the listening sockets, as C(ip:port).
   returned: success
   type: list
   elements: str
@@ -90,11 +90,11 @@ addresses:
   elements: str
   sample: ["10.0.1.1"]
 taken:
-  description: When it looked, by the controller's clocks; at that moment or a little before.
+  description: The time of the inspection, by the controller's clocks. It may be slightly earlier than the true time.
   returned: success
   type: dict
 code:
-  description: What was refused, as one of the collection's codes.
+  description: The refusal code.
   returned: when refused
   type: str
   sample: probe-blind

@@ -10,8 +10,8 @@ module: node_info
 short_description: Look at one node of an AtlasDB service
 version_added: 0.1.0
 description:
-  - Reads a node's configuration files, what runs of its service, and what earlier runs of this collection left
-    beside the files.
+  - Reads a node's configuration files, the running processes of its service, and what earlier runs of this collection
+    left beside the files.
   - Writes nothing and starts nothing. Uses nothing but Python's standard library.
 author:
   - the atlasdb.timelock authors (!UNKNOWN)
@@ -33,7 +33,7 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     support: full
-    description: It only looks, in check mode as well.
+    description: The module only reads, in any mode.
   diff_mode:
     support: none
     description: Nothing changes.
@@ -58,7 +58,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 files:
-  description: The configuration files as they lie there now; C(runtime) is null without O(runtime_path).
+  description: The current configuration files. C(runtime) is null without O(runtime_path).
   returned: success
   type: dict
   contains:
@@ -68,16 +68,15 @@ files:
         C(gid), C(is_symlink), C(is_mount), C(writable) (C(ok) and C(detail)).
       type: dict
     runtime:
-      description: The same for the runtime configuration.
+      description: The runtime configuration file, with the same keys as RV(files.install).
       type: dict
 kept_content_b64:
   description: The original configuration of a node that is held; else null.
   returned: success
   type: str
 embedded:
-  description: >-
-    The files that the node had before it was last switched to TimeLock, C(install_b64) and C(runtime_b64), in Base64,
-    null where they are not kept; null where it never was.
+  description: The files that the node had before its last switch to TimeLock, in Base64, as C(install_b64) and
+    C(runtime_b64). A key is null if that file is not kept. The whole value is null if the node was never switched.
   returned: success
   type: dict
 hold:
@@ -86,34 +85,33 @@ hold:
   type: dict
 same_file:
   description:
-    - What tells the file at O(path) from every other of any machine, whatever name the machine is reached by; null
-      where there is none.
+    - An identifier of the file at O(path). It is unique across machines, and does not depend on the name by which the
+      machine is reached. Null if there is no file.
   returned: success
   type: str
 hold_intact:
-  description: >-
-    Whether the node is held and the hold lies unchanged where the configuration was. Also of a hold that was cut short
-    before it was put there, while the service of before runs: the next run completes it.
+  description: Whether the node is held, and the hold is unchanged at O(path). Also true if a run was interrupted before
+    it put the hold in place, and the old service is still running. The next run completes that hold.
   returned: success
   type: bool
 hold_undone:
-  description: >-
-    Whether the node is held, and what lies where the configuration was is what lay there before, so that nothing keeps
-    it down but its service manager at most.
+  description: Whether the node is held, but the original configuration is at O(path). Then at most the service manager
+    keeps the node down.
   returned: success
   type: bool
 staged:
-  description: >-
-    What is staged; else null. C(source_sha256), C(sha256), C(with_runtime) (hash of the runtime file that belongs to
-    it, or null), C(epoch), C(run_id), C(mode), C(uid), C(gid).
+  description: The staged configuration, or null. Contains C(source_sha256), C(sha256), C(with_runtime) (hash of the
+    runtime file that belongs to it, or null), C(epoch), C(run_id), C(mode), C(uid), C(gid).
   returned: success
   type: dict
 switched:
-  description: >-
-    The last time that this collection switched a file in or put one back; else null. C(how) (C(switched) to TimeLock,
-    C(reversed) from it, or C(put back)), C(sha256) of the file put in place,
-    C(was_running) and C(seen) (before the hold that it ended), C(embedded) (hashes of the files before the last switch
-    to TimeLock), C(epoch), C(run_id), C(boot_id), C(ticks).
+  description:
+    - The last switch or put-back of a file by this collection, or null.
+    - C(how) is C(switched) (to TimeLock), C(reversed) (from TimeLock) or C(put back). C(sha256) is the hash of the file
+      put in place.
+    - C(was_running) and C(seen) describe the service before the hold that this switch ended.
+    - C(embedded) has the hashes of the files before the last switch to TimeLock.
+    - The other keys are C(epoch), C(run_id), C(boot_id) and C(ticks).
   returned: success
   type: dict
 as_switched:
@@ -121,21 +119,23 @@ as_switched:
   returned: success
   type: bool
 epoch:
-  description: The run that this node obeyed last, as C(service), C(epoch), C(run_id); else null.
+  description: The last run that this node accepted, as C(service), C(epoch) and C(run_id), or null.
   returned: success
   type: dict
 process:
-  description: >-
-    What runs of the service. C(running), C(pids) (each C(pid), C(start), C(cmd0)), C(listening) (of
-    O(service.ports), those that anybody listens on), C(listening_own) (those that the service itself does),
-    C(sockets) (its established TCP connections, each C(local) and C(remote) as C(ip:port)),
-    C(connected) and C(connected_others) (where the connections lead, as C(ip:port), that the service and that other
-    processes have from the host's own network namespace), C(older_than_file) (whether the processes that
-      its manager names started before the file at O(path) was last changed or put there), C(started_at) (when the last
-      of them started, by RV(clock); null where none runs), C(suspended) (the pids that a signal has stopped),
-      C(listening_anywhere) (whether the service listens on any port),
-      C(boot_id), C(likes),
-      C(user) (C(uid), C(gid) and C(groups) of the main process; null where none runs), C(pid_files).
+  description:
+    - The running processes of the service.
+    - C(running) says whether any process runs. C(pids) lists the processes, each with C(pid), C(start) and C(cmd0).
+      C(suspended) lists the pids that a signal has stopped.
+    - C(listening) lists the O(service.ports) on which any process listens, and C(listening_own) those on which the
+      service listens. C(listening_anywhere) says whether the service listens on any port.
+    - C(sockets) lists the service's established TCP connections, each with C(local) and C(remote) as C(ip:port).
+    - C(connected) lists the remote ends of the service's connections, as C(ip:port). C(connected_others) lists those of
+      other processes. Both cover the host's own network namespace.
+    - C(older_than_file) says whether the processes that the service manager names started before the file at O(path)
+      was last changed or replaced. C(started_at) is when the last of them started, by RV(clock), or null if none runs.
+    - C(user) has the C(uid), C(gid) and C(groups) of the main process, or is null if none runs.
+    - The other keys are C(boot_id), C(likes) and C(pid_files).
   returned: success
   type: dict
 clock:
@@ -143,16 +143,17 @@ clock:
   returned: success
   type: float
 java_options:
-  description: >-
-    The names, without their values, of the Java options of the service's processes that may replace what its
-    configuration says of AtlasDB, such as C(dw.atlasdb.keyValueService.keyspace), or lead its connections elsewhere,
-    such as C(socksProxyHost). They are looked for on the command line, in the variables C(JAVA_TOOL_OPTIONS),
-    C(JDK_JAVA_OPTIONS) and C(_JAVA_OPTIONS), and in the files that these name.
+  description:
+    - The names of the service's Java options that may override its AtlasDB configuration, such as
+      C(dw.atlasdb.keyValueService.keyspace), or redirect its connections, such as C(socksProxyHost). Values are left
+      out.
+    - The module searches the command line, the variables C(JAVA_TOOL_OPTIONS), C(JDK_JAVA_OPTIONS) and
+      C(_JAVA_OPTIONS), and the files that these name.
   returned: success
   type: list
   elements: str
 manager_state:
-  description: What the service manager says, in words.
+  description: The state that the service manager reports, as text.
   returned: success
   type: str
 why_not_startable:
@@ -161,7 +162,7 @@ why_not_startable:
   returned: success
   type: dict
 stops_along:
-  description: The services that run, and that the service manager stops with this one and does not start with it.
+  description: The running services that the service manager stops with this service, but does not start with it.
   returned: success
   type: list
   elements: str
@@ -170,20 +171,18 @@ health:
   returned: success
   type: dict
 atlasdb_version:
-  description: >-
-    C(version) and C(source) (the library whose name says so), both null if unknown; C(conflict) lists the
-    versions where several lie together.
+  description: The AtlasDB C(version), and as C(source) the library whose name shows it. Both are null if unknown.
+    C(conflict) lists the versions if several are found.
   returned: success
   type: dict
 missing_files:
-  description: Those of O(required_files) that are not there.
+  description: The files in O(required_files) that do not exist.
   returned: success
   type: list
   elements: str
 unreadable_files:
-  description: >-
-    Those of O(required_files) that are there, and that the user of the service's main process cannot read; empty where
-    none runs.
+  description: The files in O(required_files) that exist, but that the user of the service's main process cannot read.
+    Empty if the service is not running.
   returned: success
   type: list
   elements: str

@@ -10,13 +10,15 @@ module: node_offline
 short_description: Stop a node, keep it down, and prove it
 version_added: 0.1.0
 description:
-  - Holds the node, stops its service by its manager, waits until it is gone, and proves both.
+  - Holds the node, stops the service through its service manager, and waits until the service is gone. Proves that the
+    node is held and down.
   - The hold replaces the configuration with a file that AtlasDB refuses, so nothing can start the service. The original
     stays beside it under another name. M(atlasdb.timelock.node_online) ends the hold.
-  - Its service manager has half of O(service.stop_timeout) to stop it. What is left of the service then gets a SIGTERM
-    from this module, and after the whole time a SIGKILL, but only with O(service.stop_kill).
+  - The service manager has half of O(service.stop_timeout) to stop the service. The module then sends SIGTERM to the
+    remaining processes. With O(service.stop_kill), it sends SIGKILL after the full timeout.
   - A node that does not go down is refused with C(node-still-running) and stays held.
-  - Running it again on a node that is held completes what was cut short, and stops what was started meanwhile.
+  - On a node that is already held, the module completes any interrupted work, and stops processes that were started
+    meanwhile.
 author:
   - the atlasdb.timelock authors (!UNKNOWN)
 options:
@@ -24,7 +26,8 @@ options:
     description:
       - V(offline) holds, stops and proves.
       - V(proved) only proves, and refuses a node that is not held, or not down.
-      - V(held) only holds. A service that runs goes on, and cannot start again once it has ended. It proves nothing.
+      - V(held) only holds, and proves nothing. A running service keeps running, but cannot start again once it has
+        ended.
     type: str
     choices: [offline, proved, held]
     default: offline
@@ -32,12 +35,12 @@ options:
     description:
       - The ports of the key-value service. Where they are given, the module waits until nobody on the host is
         connected to them, and proves it, for the host's own network namespace.
-      - For a store that does not tell who is connected, such as Cassandra, and whose hosts nobody may look at.
+      - Use this option if the store does not list its clients, like Cassandra, and you may not inspect its hosts.
     type: list
     elements: int
     default: []
   kvs_addresses:
-    description: Where those ports are. By default anywhere.
+    description: The addresses of the key-value service, for O(kvs_ports). By default any address matches.
     type: list
     elements: str
     default: []
@@ -55,7 +58,7 @@ attributes:
     description: Looks, says whether the node would be held or stopped, and writes nothing. There are no proofs then.
   diff_mode:
     support: none
-    description: A configuration holds passwords.
+    description: Shows no diff, because a configuration contains passwords.
 """
 
 EXAMPLES = r"""
@@ -89,10 +92,11 @@ noticed:
   type: list
   elements: str
 proofs:
-  description: >-
-    One of C(kind=hold), one of C(kind=process) and, with O(kvs_ports), one of C(kind=kvs_sockets), each with a
-    C(detail) in words; the latter two with C(seen_before), which says whether the same probe saw the service before its
-    stop. A proof of absence counts only if it did.
+  description:
+    - The proofs, each with a text in C(detail). There is one of C(kind=hold), one of C(kind=process) and, with
+      O(kvs_ports), one of C(kind=kvs_sockets).
+    - The last two have C(seen_before), which says whether the same probe saw the service before its stop. A proof of
+      absence is valid only if C(seen_before) is true.
   returned: success, not in check mode
   type: list
   elements: dict

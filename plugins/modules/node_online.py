@@ -11,26 +11,26 @@ short_description: Give a node its new configuration, or its old one back, and s
 version_added: 0.1.0
 description:
   - Ends the hold of M(atlasdb.timelock.node_offline), starts the service, and waits until it serves.
-  - Refuses with C(node-still-running), and changes nothing, while any process of the service lives that is older
-    than the change.
-  - A node that is done is left alone; one that was cut short is completed.
+  - Refuses with C(node-still-running), and changes nothing, if a process of the service from before the change is still
+    running.
+  - Leaves a finished node unchanged, and completes the work on a node that was interrupted.
 author:
   - the atlasdb.timelock authors (!UNKNOWN)
 options:
   state:
     description:
-      - V(timelock) switches in what M(atlasdb.timelock.node_stage) staged; the way back does so too, with a
-        configuration staged that is embedded. Needs O(handover).
-      - V(embedded) puts back the configuration that was kept, and removes what was staged. On a node that is not
-        held only the latter. Refuses with C(config-mixed-active) where the staged configuration was switched in
+      - V(timelock) switches in the configuration that M(atlasdb.timelock.node_stage) staged. A reverse migration also
+        uses this state, with an embedded configuration staged. Needs O(handover).
+      - V(embedded) puts back the configuration that was kept, and removes what was staged. If the node is not held, it
+        only removes what was staged. Refuses with C(config-mixed-active) where the staged configuration was switched in
         already.
-      - V(kept) does the same for a way back that is given up, where what was kept is for TimeLock.
+      - V(kept) works like V(embedded), for an abandoned reverse migration. The kept configuration is then for TimeLock.
     type: str
     choices: [timelock, embedded, kept]
     required: true
   handover:
     description:
-      - What was read back of the handover, with the C(epoch) and C(run_id) of this run. Anything else is refused
+      - The result of the handover's read-back, with the C(epoch) and C(run_id) of this run. Any other value is refused
         with C(proof-missing).
     type: dict
     default: {}
@@ -43,13 +43,14 @@ options:
     default: []
   looked_at:
     description:
-      - With O(state=timelock), of a node whose files are for TimeLock already, and which is not held. It is started and
-        proved with them as they are, whoever changed them since they were switched in; nothing is switched in.
-      - Refused with C(config-changed) where the files have other hashes by now.
+      - The hashes of the node's files, for O(state=timelock) on a node that is already configured for TimeLock and is
+        not held. The module switches nothing in. It starts and proves the node with these files, even if they were
+        edited after the switch.
+      - The module refuses with C(config-changed) if the files now have other hashes.
     type: dict
     suboptions:
       install:
-        description: SHA-256 of the configuration in which it was read that it is for TimeLock.
+        description: SHA-256 of the configuration that was read and found to be for TimeLock.
         type: str
         required: true
       runtime:
@@ -67,13 +68,13 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     support: full
-    description: Looks, refuses the same, says whether anything would change, and writes and starts nothing.
+    description: Makes the same checks, and reports whether anything would change. Writes nothing and starts nothing.
   diff_mode:
     support: none
-    description: A configuration holds passwords.
+    description: Shows no diff, because a configuration contains passwords.
 notes:
-  - The service is started in a session of its own without terminal, and with O(service.manager=command) and
-    O(service.manager=sls) with its standard output thrown away.
+  - The service starts in its own session, without a terminal. With O(service.manager=command) or
+    O(service.manager=sls), its standard output is discarded.
 """
 
 EXAMPLES = r"""
@@ -108,7 +109,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 switched:
-  description: Whether the file in the configuration's place was changed by this call, or would be in check mode.
+  description: Whether this call changed the configuration file, or would in check mode.
   returned: when it got that far
   type: bool
 started:
@@ -116,17 +117,17 @@ started:
   returned: when it got that far
   type: bool
 proof:
-  description: >-
-    That the service serves. C(kind=serving), C(since_ticks) (moment of the switch, in clock ticks after boot),
-    C(pids), C(listening), C(health), and C(timelock) (the endpoints that it is connected to). Null where it was not to
-    be started.
+  description: The proof that the service serves. Contains C(kind=serving), C(since_ticks) (the time of the switch, in
+    clock ticks after boot), C(pids), C(listening), C(health) and C(timelock) (the endpoints that the service is
+    connected to). Null if the service was not to be started.
   returned: success, not in check mode
   type: dict
 proofs:
-  description: >-
-    RV(proof) of C(kind=serving). With O(state=timelock) and O(start=false) one of C(kind=configured) instead, that
-    the file which was switched in lies there, and that no process of before it lives; C(how) says whether it is for
-    TimeLock (V(switched)) or from it (V(reversed)).
+  description:
+    - A list with RV(proof), of C(kind=serving).
+    - With O(state=timelock) and O(start=false), the list has a proof of C(kind=configured) instead. It proves that the
+      new file is in place, and that no process from before the switch is running. Its C(how) is V(switched) (to
+      TimeLock) or V(reversed) (from TimeLock).
   returned: success, not in check mode
   type: list
   elements: dict

@@ -7,15 +7,15 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: node_stage
-short_description: Lay a node's new configuration beside the old one
+short_description: Stage a node's new configuration beside the old one
 version_added: 0.1.0
 description:
-  - Writes the new configuration as a dot file of mode 0600 beside the one in use, bound to the hash of what it was
-    made from. The running service does not notice.
+  - Writes the new configuration as a dot file of mode 0600 beside the one in use, bound to the hash of its source
+    configuration. The running service does not notice.
   - For O(service.manager=systemd) it also installs a drop-in, with which systemd does not start the unit while the
     node is held.
-  - Refuses with C(config-changed), and writes nothing, if the configuration is not the one that the new one was made
-    from.
+  - Refuses with C(config-changed), and writes nothing, if the node's configuration differs from the source of the new
+    one.
 author:
   - the atlasdb.timelock authors (!UNKNOWN)
 options:
@@ -24,23 +24,23 @@ options:
     type: str
     required: true
   source_sha256:
-    description: SHA-256, in hexadecimal, of the configuration that it was made from; of the kept one if the node is
-      held.
+    description: SHA-256, in hexadecimal, of the configuration that O(content_b64) was made from. For a held node, that
+      is the kept configuration.
     type: str
     required: true
   runtime_content_b64:
     description: The new runtime configuration, in Base64. Without it the runtime configuration stays as it is.
     type: str
   runtime_source_sha256:
-    description: SHA-256 of the runtime configuration that it was made from.
+    description: SHA-256 of the runtime configuration that O(runtime_content_b64) was made from.
     type: str
   embedded:
-    description: Whether the new configuration is one for embedded timestamps, the way back from TimeLock.
+    description: Whether the new configuration is for embedded timestamps, as in a reverse migration.
     type: bool
     default: false
   from_timelock:
-    description: Whether the configuration that it was made from is one for TimeLock already. The files that are kept as
-      those of before the migration stay the same then.
+    description: Whether the source configuration is already for TimeLock. If so, the files kept from before the
+      migration stay the same.
     type: bool
     default: false
 extends_documentation_fragment:
@@ -49,10 +49,10 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     support: full
-    description: Looks, refuses the same, says whether anything would be staged, and writes nothing.
+    description: Makes the same checks, reports whether anything would be staged, and writes nothing.
   diff_mode:
     support: none
-    description: A configuration holds passwords.
+    description: Shows no diff, because a configuration contains passwords.
 """
 
 EXAMPLES = r"""
@@ -73,9 +73,8 @@ EXAMPLES = r"""
 
 RETURN = r"""
 staged:
-  description: >-
-    What is staged. C(source_sha256), C(sha256), C(with_runtime) (hash of the runtime file that belongs to it, or
-    null), C(embedded), C(from_timelock), C(epoch), C(run_id), C(mode), C(uid), C(gid).
+  description: The staged configuration. Contains C(source_sha256), C(sha256), C(with_runtime) (hash of the runtime file
+    that belongs to it, or null), C(embedded), C(from_timelock), C(epoch), C(run_id), C(mode), C(uid), C(gid).
   returned: success
   type: dict
 """

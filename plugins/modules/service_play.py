@@ -11,17 +11,18 @@ version_added: 0.2.0
 description:
   - Runs C(handover.yml) of the role P(atlasdb.timelock.timelock#role) for the nodes of one service, while the same task
     does so for other services. No service waits for another.
-  - The task's host is the service's coordinator. C(throttle) says how many services move at a time, and C(--forks) how
-    many may.
+  - The task's host is the service's coordinator. C(throttle) sets how many services move at a time, up to the limit of
+    C(--forks).
   - Prints a line for each step, as the callback P(atlasdb.timelock.progress#callback) does.
-  - A failure of the service is no failure of the task. P(atlasdb.timelock.run_verdict#filter) says how it ended.
+  - The task does not fail if the service fails. P(atlasdb.timelock.run_verdict#filter) reports the service's outcome.
 options:
   plan:
     description: What the plan says of the service, from RV(atlasdb.timelock.fleet_plan#module:services).
     type: dict
     required: true
   max_failed:
-    description: The service is not begun if more services of this run than this have failed.
+    description: The maximum number of failed services in this run. If more have failed, this service's handover does
+      not begin.
     type: int
     default: 0
 extends_documentation_fragment:
@@ -31,7 +32,7 @@ attributes:
     description: The task is skipped.
     support: none
   diff_mode:
-    description: The tasks of the play show their own.
+    description: The tasks of the play show their own diffs.
     support: none
 author:
   - the atlasdb.timelock authors (!UNKNOWN)
@@ -47,7 +48,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 voice:
-  description: What the service's coordinator has recorded of its end. Empty if the service was not begun.
+  description: The outcome that the service's coordinator recorded. Empty if the handover did not begin.
   returned: always
   type: dict
 """

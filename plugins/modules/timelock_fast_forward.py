@@ -13,9 +13,10 @@ description:
     O(timestamp), fast-forwards the namespace. Then takes two more timestamps, which must be above O(timestamp) and
     increase.
   - A fast-forward only ever moves a namespace up, and cannot be taken back.
-  - TimeLock creates a namespace as soon as anything is asked of it, so a mistyped O(namespace) is created.
-  - An answer that was lost is asked for again, since a repeated fast-forward does no harm.
-  - As an action it runs in the controller's own process. Delegated to another host, it runs there as a module.
+  - TimeLock creates a namespace on the first request for it, so a mistyped O(namespace) is created.
+  - If a response is lost, the request is retried. A repeated fast-forward does no harm.
+  - The action plugin runs in the controller's own process. If the task is delegated to another host, it runs there as a
+    module.
 extends_documentation_fragment: atlasdb.timelock.timelock
 options:
   namespace:
@@ -27,7 +28,8 @@ options:
     description:
       - The timestamp that the namespace must be above, in decimal digits. It is a string, since a number could have
         been rounded on its way here.
-      - Refused where it would leave no headroom, since TimeLock could then issue no more timestamps in this namespace.
+      - A value that leaves no headroom is refused, because TimeLock could then issue no more timestamps in this
+        namespace.
     type: str
     required: true
   service:
@@ -50,8 +52,8 @@ options:
 attributes:
   check_mode:
     description:
-      - Can run in check mode, and then asks nothing that creates a namespace. Whether the namespace is above
-        O(timestamp) already is not known then, and RV(changed) means that it may change.
+      - Sends no request that creates a namespace. The module then cannot tell whether the namespace is already above
+        O(timestamp), so RV(changed) means that it may change.
     support: full
   diff_mode:
     description: There is no difference to show beside RV(before) and RV(fresh_timestamp).
@@ -102,17 +104,17 @@ fresh_timestamp:
   type: int
   sample: 5000002
 leader:
-  description: The URL of the leader; null in check mode where none calls itself leader.
+  description: The URL of the leader; null in check mode if no server reports that it leads.
   returned: success
   type: str
   sample: https://tl-1.example.com:8421/timelock/api
 asked:
-  description: Whether anything was asked of O(namespace). False in check mode.
+  description: Whether any request was sent for O(namespace). False in check mode.
   returned: success
   type: bool
 timelock_proof:
   description:
-    - What M(atlasdb.timelock.timestamp_invalidate) wants to be given.
+    - The proof that M(atlasdb.timelock.timestamp_invalidate) requires.
     - Null in check mode, and unless O(service), O(run_id), O(epoch) and O(kvs_identity) are given.
   returned: success
   type: dict
@@ -133,7 +135,7 @@ timelock_proof:
       description: As given.
       type: dict
     servers:
-      description: The servers, each in one form whatever its spelling in the list.
+      description: The normalized URLs of the servers.
       type: list
       elements: str
     namespace:
@@ -143,11 +145,12 @@ timelock_proof:
       description: As RV(fresh_timestamp).
       type: int
     taken:
-      description: When the timestamps afterwards began to be taken, on the clocks of where the module ran.
+      description: The time at which the module began to take the final timestamps, by the clocks of the host that ran
+        it.
       type: dict
 code:
   description:
-    - What was refused, one of V(bound-out-of-range), V(timelock-behind), V(timelock-went-backwards) and those of
+    - The refusal code, one of V(bound-out-of-range), V(timelock-behind), V(timelock-went-backwards) and those of
       M(atlasdb.timelock.timelock_info).
   returned: failure
   type: str

@@ -10,11 +10,14 @@ short_description: Look at a TimeLock cluster
 version_added: 0.1.0
 description:
   - Says which servers of the list answer as TimeLock, which of them leads, and which namespaces exist.
-  - TimeLock creates a namespace as soon as anything is asked of it. This module asks only with O(fresh_timestamp).
+  - TimeLock creates a namespace on the first request for it. This module sends such a request only with
+    O(fresh_timestamp).
   - Fails with RV(ignore:code) if the servers are not one working TimeLock cluster. The code says why.
-  - One server that is not TimeLock, or whose certificate is refused, is a failure as well, except with
-    O(fresh_timestamp), which proves that the others suffice. One that does not answer is reported in RV(nodes).
-  - As an action it runs in the controller's own process. Delegated to another host, it runs there as a module.
+  - Also fails if a single server is not TimeLock, or its certificate is refused. This does not apply with
+    O(fresh_timestamp), which proves that the other servers suffice. A server that does not answer is reported in
+    RV(nodes).
+  - The action plugin runs in the controller's own process. If the task is delegated to another host, it runs there as a
+    module.
 extends_documentation_fragment: atlasdb.timelock.timelock
 options:
   namespace:
@@ -27,35 +30,39 @@ options:
         timestamp.
       - This creates the namespace where it does not exist, wakes the election of a cluster that has just been started,
         and consumes one timestamp.
-      - In check mode nothing of this is asked.
+      - In check mode these requests are not sent.
     type: bool
     default: false
   quiet_since:
     description:
-      - An earlier result of this module, with a fresh timestamp of O(namespace) when nobody should use it any more.
-      - The module waits until O(quiet_seconds) after its RV(quiet_from), takes another one, and fails with
-        C(timelock-not-quiet) where anybody else took one between the two, or the leader changed, which would hide that.
+      - An earlier result of this module, with a fresh timestamp taken after all clients should have stopped using
+        O(namespace).
+      - The module waits until O(quiet_seconds) after that result's RV(quiet_from), and takes another timestamp. It
+        fails with C(timelock-not-quiet) if another client took a timestamp in between. It also fails that way if the
+        leader changed, because the change would hide such a client.
     type: dict
   quiet_seconds:
     description:
-      - How long a namespace is looked at that should be quiet. A busy client takes timestamps all the time, an idle one
-        one a minute.
+      - Seconds to watch a namespace that should be quiet. A busy client takes timestamps all the time. An idle client
+        takes one per minute.
     type: float
     default: 15
   moved_since:
     description:
-      - An earlier result of this module, with a fresh timestamp of O(namespace) when nobody used it yet.
-      - The module takes fresh timestamps until somebody else has taken one too, or until O(moved_seconds) are over, and
-        says in RV(moved) which of the two. Only what was taken under one leader counts, since a new one leaves
-        timestamps out. Not together with O(quiet_since).
+      - An earlier result of this module, with a fresh timestamp taken before any client used O(namespace).
+      - The module takes fresh timestamps until another client has taken one too, or until O(moved_seconds) have passed.
+        RV(moved) says which happened. Only timestamps from the same leader are compared, because a new leader skips
+        timestamps.
+      - Mutually exclusive with O(quiet_since).
     type: dict
   moved_seconds:
-    description: For how long a namespace is looked at that should move.
+    description: Seconds to watch a namespace that should advance.
     type: float
     default: 15
   service:
     description:
-      - The service that a proof is taken for. With O(run_id), O(epoch) and O(kvs_identity), or none of them.
+      - The service that the proof is for. Set this option, O(run_id), O(epoch) and O(kvs_identity) together, or none of
+        them.
     type: str
   run_id:
     description: The run that takes the proof.
@@ -68,7 +75,7 @@ options:
     type: dict
 attributes:
   check_mode:
-    description: Can run in check mode, and then asks nothing that creates a namespace.
+    description: Sends no request that creates a namespace.
     support: full
   diff_mode:
     description: Nothing is changed, so there is no difference to show.
@@ -105,46 +112,46 @@ nodes:
   elements: dict
   contains:
     url:
-      description: The server, in one form whatever its spelling in the list.
+      description: The normalized URL of the server.
       type: str
       sample: https://tl-1.example.com:8421
     reachable:
-      description: Whether it answered as TimeLock.
+      description: Whether the server answered as TimeLock.
       type: bool
     is_leader:
       description:
-        - Whether it calls itself leader; null where it did not answer.
+        - Whether the server reports that it is the leader. Null if it did not answer.
         - With C(leader-mode=LEADER_PER_CLIENT) each namespace has a leader of its own, and this is null for all.
       type: bool
     uuid:
-      description: What the server calls itself in elections; null where it did not say.
+      description: The server's ID in elections. Null if the server did not report it.
       type: str
       sample: c30124be-d44f-48ba-9573-bf4f0464d315
     leader_seen:
       description:
-        - With O(fresh_timestamp), the URL of the server that it holds for the leader, itself or the one to which it
-          sends clients.
-        - Null without, and where it knew none.
+        - The URL of the leader according to this server. That is the server itself, or the one to which it redirects
+          clients.
+        - Null without O(fresh_timestamp), or if the server knew no leader.
       type: str
       sample: https://tl-1.example.com:8421
     code:
-      description: Why it counts as not reachable, as one of the collection's codes; null where it does not.
+      description: The refusal code that says why the server is unreachable. Null if it is reachable.
       type: str
       sample: timelock-unreachable
     error:
-      description: The same in words; null where it is reachable.
+      description: Why the server is unreachable, as text. Null if it is reachable.
       type: str
       sample: did not answer in time
 leader:
   description:
     - The URL of the leader. With O(fresh_timestamp), the server that answered for the namespace with a quorum.
-    - Null where none calls itself leader. TimeLock elects none before anything has been asked of any namespace, and
-      with C(leader-mode=LEADER_PER_CLIENT) none for all of them.
+    - Null if no server reports that it leads. TimeLock elects no leader before the first request for any namespace.
+      With C(leader-mode=LEADER_PER_CLIENT), there is no common leader for all namespaces.
   returned: success
   type: str
   sample: https://tl-1.example.com:8421
 quorum:
-  description: How many servers of the list make a quorum. So many answered, or the module would have failed.
+  description: The number of listed servers that make a quorum. The module fails if fewer answer.
   returned: success
   type: int
   sample: 2
@@ -161,37 +168,38 @@ fresh_timestamp:
   sample: 5000001
 requests:
   description:
-    - How many requests were sent until one was answered with the timestamp. Those whose answer was lost may have taken
-      one too.
+    - The number of requests sent to get the timestamp. A request whose response was lost may also have consumed a
+      timestamp.
   returned: success
   type: int
   sample: 1
 moved:
-  description: With O(moved_since), whether anybody else took a timestamp since then; null without.
+  description: Whether another client took a timestamp after O(moved_since). Null without that option.
   returned: success
   type: bool
 quiet_from:
   description:
-    - Since when nobody else has taken a timestamp, as a moment by the clocks of where this ran, for O(quiet_since).
-    - With that option it is the one given there, else the moment of the answer.
+    - The time since which no other client has taken a timestamp, by the clocks of the host that ran the module.
+      O(quiet_since) uses it.
+    - With O(quiet_since), the time is copied from that result. Otherwise it is the time of TimeLock's response.
   returned: success
   type: dict
 timelock_proof:
   description:
-    - The proof for M(atlasdb.timelock.timestamp_restore) and M(atlasdb.timelock.handover_check), null where none was
-      wanted or nothing was asked.
+    - The proof for M(atlasdb.timelock.timestamp_restore) and M(atlasdb.timelock.handover_check). Null if no proof was
+      requested, or no timestamp was taken.
   returned: success
   type: dict
 asked:
-  description: Whether anything was asked of O(namespace). False in check mode, and without O(fresh_timestamp).
+  description: Whether any request was sent for O(namespace). False in check mode, and without O(fresh_timestamp).
   returned: success
   type: bool
 code:
   description:
-    - What was refused, one of V(timelock-unreachable), V(timelock-not-timelock), V(timelock-tls),
+    - The refusal code, one of V(timelock-unreachable), V(timelock-not-timelock), V(timelock-tls),
       V(timelock-clusters-differ), V(timelock-many-leaders), V(timelock-no-leader), V(timelock-client-limit),
-      V(timelock-not-quiet), V(timelock-stuck), V(timelock-too-old), V(bound-out-of-range),
-      V(config-namespace-illegal) and V(inventory-empty).
+      V(timelock-not-quiet), V(timelock-stuck), V(timelock-too-old), V(bound-out-of-range), V(config-namespace-illegal)
+      and V(inventory-empty).
   returned: failure
   type: str
   sample: timelock-no-leader

@@ -9,17 +9,19 @@ module: timelock_server_check
 short_description: Check one TimeLock server of a rolling restart before the next
 version_added: 0.1.0
 description:
-  - Looks at results of other modules, and at nothing else. Connects to nothing and changes nothing.
+  - Checks only the results of other modules. Connects to nothing and changes nothing.
 options:
   that:
     description:
-      - What is judged.
-      - V(package) - O(package) is the one of O(checksum) and O(version), as far as these are given.
-      - V(may_stop) - the cluster of O(urls) goes on without the server O(name) at O(url), by O(cluster).
-      - V(outdated) - why the server must be started anew, by its O(look). Never refuses; returns RV(reasons).
-      - V(answers) - the server O(name) at O(url) was seen to answer, by O(cluster).
-      - V(increased) - the fresh timestamp in O(cluster) is above O(before). Returns RV(fresh).
-      - V(proved) - that, and every server answers and sends clients to the one leader. Returns RV(fresh).
+      - The check to run.
+      - V(package) - checks that O(package) matches O(checksum) and O(version), if they are given.
+      - V(may_stop) - checks in O(cluster) that the cluster of O(urls) keeps working without the server O(name) at
+        O(url).
+      - V(outdated) - finds in O(look) why the server needs a restart. Never refuses. Returns RV(reasons).
+      - V(answers) - checks in O(cluster) that the server O(name) at O(url) answered.
+      - V(increased) - checks that the fresh timestamp in O(cluster) is above O(before). Returns RV(fresh).
+      - V(proved) - makes the check V(increased). Every server must also answer, and send clients to the same leader.
+        Returns RV(fresh).
     type: str
     choices: [package, may_stop, outdated, answers, increased, proved]
     required: true
@@ -27,10 +29,10 @@ options:
     description: The name of a server.
     type: str
   url:
-    description: Its base URL.
+    description: The base URL of the server.
     type: str
   urls:
-    description: The base URLs of all.
+    description: The base URLs of all servers.
     type: list
     elements: str
     default: []
@@ -47,16 +49,16 @@ options:
     type: str
     default: ""
   differs:
-    description: Whether its configuration, stores or unit are to be written.
+    description: Whether the server's configuration, key store, trust store or unit needs to be written.
     type: bool
     default: false
   package:
     description:
-      - What a package adds up to, as C(checksum), or what it says of itself, as C(version); empty for nothing. Or why
-        there is none, as C(error).
+      - The package's C(checksum), or the C(version) that it declares. Empty if there is no value. If there is no
+        package, C(error) says why.
     type: dict
   checksum:
-    description: The checksum that was named for the package, V(sha256:HEX).
+    description: The expected checksum of the package, as V(sha256:HEX).
     type: str
     default: ""
   before:
@@ -90,7 +92,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 reasons:
-  description: Why it must be started anew; empty where it need not.
+  description: The reasons why the server needs a restart. Empty if it needs none.
   returned: for O(that=outdated)
   type: list
   elements: str
@@ -99,7 +101,7 @@ fresh:
   returned: for O(that=increased) and O(that=proved)
   type: str
 code:
-  description: What was refused, as one of the collection's codes.
+  description: The refusal code.
   returned: when refused
   type: str
   sample: server-quorum

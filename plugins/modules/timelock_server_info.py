@@ -6,7 +6,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: timelock_server_info
-short_description: Look at what lies on a TimeLock server
+short_description: Look at the installation on a TimeLock server
 version_added: 0.1.0
 description:
   - Reads which versions are installed, what this collection has recorded there, whether the data directories hold
@@ -22,7 +22,7 @@ options:
     type: path
     required: true
   sqlite_directory:
-    description: The directory of its SQLite database.
+    description: The directory of TimeLock's SQLite database.
     type: path
     required: true
   files:
@@ -31,19 +31,20 @@ options:
     elements: path
     default: []
   address:
-    description: The address that it listens on.
+    description: The address that the server listens on.
     type: str
     required: true
   port:
-    description: The port that it listens on.
+    description: The port that the server listens on.
     type: int
     required: true
   java_home:
-    description: Java's folder. By default that of C(JAVA_HOME), of C(java) on the path, and those of C(/usr/lib/jvm).
+    description: Java's folder. By default the module tries C(JAVA_HOME), C(java) on the path, and the folders in
+      C(/usr/lib/jvm).
     type: path
 attributes:
   check_mode:
-    description: It only looks, in check mode as well.
+    description: The module only reads, in any mode.
     support: full
   diff_mode:
     description: Nothing is changed.
@@ -76,17 +77,18 @@ versions:
   returned: success
   type: dict
 record:
-  description: What M(atlasdb.timelock.timelock_server_record) wrote last, without the hashes; null for nothing.
+  description: The last record that M(atlasdb.timelock.timelock_server_record) wrote, without the hashes. Null if there
+    is none.
   returned: success
   type: dict
 lock:
   description:
-    - What M(atlasdb.timelock.timelock_server_lock) keeps here. C(holder) is the run that works on the cluster, or null;
-      C(epoch) is how many have begun to.
+    - The lock that M(atlasdb.timelock.timelock_server_lock) keeps on this server. C(holder) is the run that works on
+      the cluster, or null. C(epoch) counts the runs that have taken the lock.
   returned: success
   type: dict
 paxos:
-  description: What there is of O(data_directory), V(absent), V(empty) (folders at most) or V(present).
+  description: The state of O(data_directory). One of V(absent), V(empty) (folders at most) or V(present).
   returned: success
   type: str
 paxos_directory:
@@ -94,7 +96,7 @@ paxos_directory:
   returned: success
   type: str
 sqlite:
-  description: The same of O(sqlite_directory).
+  description: The state of O(sqlite_directory), with the same values as RV(paxos).
   returned: success
   type: str
 sqlite_directory:
@@ -102,12 +104,12 @@ sqlite_directory:
   returned: success
   type: str
 changed_files:
-  description: Those of O(files) that are not as they were at the start that is on record.
+  description: The files in O(files) that have changed since the server's recorded start.
   returned: success
   type: list
   elements: str
 listening:
-  description: Whether anything accepts connections there.
+  description: Whether anything accepts connections at O(address) and O(port).
   returned: success
   type: bool
 java:

@@ -9,7 +9,7 @@ module: timelock_server_lock
 short_description: Let one run at a time work on the servers of a TimeLock cluster
 version_added: 0.1.0
 description:
-  - Records which run works on a cluster in a small file on one of its servers, in the root of the role timelock_server.
+  - Records which run works on a cluster. The lock is a small file in O(root) on one of the servers.
   - Takes over the lock of a dead run of the same user and machine. Any other run's lock needs O(take_over).
 options:
   root:
@@ -18,32 +18,32 @@ options:
     required: true
   state:
     description:
-      - V(taken) - the run O(run_id) has the lock. V(held) - it still has it; refused otherwise. V(released) - it has it
-        no more.
+      - V(taken) takes the lock for O(run_id). V(held) refuses unless that run still holds the lock. V(released)
+        releases the lock.
     type: str
     choices: [taken, held, released]
     required: true
   run_id:
-    description: A name of the run that no other has.
+    description: The unique ID of this run.
     type: str
     required: true
   take_over:
-    description: The run that may lose the lock.
+    description: The run whose lock this run may take over.
     type: str
   planned_epoch:
     description:
-      - For O(state=taken), RV(atlasdb.timelock.timelock_server_info#module:lock) of when the run looked. Where another
-        run had the lock since, what the run saw counts no more, and it is refused.
+      - The epoch in RV(atlasdb.timelock.timelock_server_info#module:lock) when this run inspected the server. If
+        another run has held the lock since, that inspection is out of date, and O(state=taken) refuses.
     type: int
   holder:
-    description: Who has the run, as RV(holder). Found out by itself.
+    description: The owner of this run, in the format of RV(holder). By default it is detected automatically.
     type: dict
 attributes:
   check_mode:
     description: Says whether it would change who has the lock.
     support: full
   diff_mode:
-    description: Has none.
+    description: Shows no diff.
     support: none
 seealso:
   - module: atlasdb.timelock.handover_record
@@ -61,7 +61,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 holder:
-  description: When C(operator-locked) was refused, the run that has the lock.
+  description: The run that holds the lock, if the module refuses with C(operator-locked).
   returned: when refused for it
   type: dict
   sample:
@@ -72,7 +72,7 @@ holder:
     since: "2026-11-22T16:00:00Z"
 code:
   description:
-    - What was refused, one of V(operator-locked), V(operator-lock-lost) and V(plan-stale).
+    - The refusal code, one of V(operator-locked), V(operator-lock-lost) and V(plan-stale).
   returned: when refused
   type: str
   sample: operator-locked

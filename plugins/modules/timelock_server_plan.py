@@ -9,14 +9,14 @@ module: timelock_server_plan
 short_description: Plan what is to be done with the servers of a TimeLock cluster
 version_added: 0.1.0
 description:
-  - Looks at what was read of all servers, and at nothing else. Connects to nothing and changes nothing.
+  - Uses only the information already read from the servers. Connects to nothing and changes nothing.
   - Decides which servers may start as new. Refuses a server that has lost its data, a server that would be added, and a
     version that may not follow the one before.
 options:
   nodes:
     description:
-      - For each server a result of M(atlasdb.timelock.timelock_server_info), with C(name), and C(member), its
-        V(HOST:PORT).
+      - The result of M(atlasdb.timelock.timelock_server_info) for each server, with C(name) and C(member) added.
+        C(member) is the server's V(HOST:PORT).
     type: list
     elements: dict
     required: true
@@ -26,7 +26,7 @@ options:
     elements: str
     required: true
   cluster:
-    description: What the servers are configured as.
+    description: The configuration of the servers.
     type: dict
     required: true
     suboptions:
@@ -48,22 +48,24 @@ options:
         type: str
         required: true
       temporary_directory:
-        description: Java's directory for temporary files. Neither of the others may hold it or lie in it.
+        description: Java's directory for temporary files. The Paxos and SQLite directories must not contain it, or be
+          inside it.
         type: str
       admin_port:
-        description: The port of the administration.
+        description: The admin port of the server.
         type: int
         required: true
       context_path:
-        description: Where clients look for TimeLock below its servers' root. It is refused, unless it is empty.
+        description: The context path at which clients look for TimeLock. Any value but an empty one is refused.
         type: str
         default: ""
       dangerous_topology:
-        description: Whether fewer than three members will do.
+        description: Whether to allow fewer than three members.
         type: bool
         default: false
       tls:
-        description: The stores, as C(keystore), C(keystore_type), C(truststore) and C(truststore_type); empty for none.
+        description: The key store and the trust store, as C(keystore), C(keystore_type), C(truststore) and
+          C(truststore_type). Empty if there are none.
         type: dict
         default: {}
       settings:
@@ -75,25 +77,26 @@ options:
     type: str
     default: ""
   take_over:
-    description: The run that may lose the cluster to this one, though nobody knows whether it has ended.
+    description: The run whose lock on the cluster may be taken over, even if that run is not known to have ended.
     type: str
   distribution:
     description: The package, a path or a URL; needed where a server does not have the version yet.
     type: str
     default: ""
   checksum:
-    description: What it adds up to, V(sha256:HEX).
+    description: The checksum of the package, as V(sha256:HEX).
     type: str
     default: ""
   folders:
     description:
-      - The folders on the servers that a unit, a command or Java is told of. Refused unless they are absolute, and of
-        plain characters.
+      - The folders on the servers that are passed to a unit, a command or Java. Each must be absolute, and may contain
+        only ASCII letters, digits and C(_.@+,=~/-).
     type: list
     elements: str
     default: []
   names:
-    description: The names there, such as those of a user and a unit. Refused unless they are plain.
+    description: The names used on the servers, such as those of the user and the unit. Each may contain only ASCII
+      letters, digits and C(_.:@+-), and must start with a letter, a digit or an underscore.
     type: list
     elements: str
     default: []
@@ -133,7 +136,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 cluster:
-  description: The cluster's id; a new one for servers that have never been one.
+  description: The ID of the cluster. The ID is new if the servers have never formed a cluster.
   returned: success
   type: str
 unfinished:
@@ -146,7 +149,7 @@ new:
   type: list
   elements: str
 start_first:
-  description: The names of those to start at once, since there is no quorum without them.
+  description: The names of the servers to start at once, since there is no quorum without them.
   returned: success
   type: list
   elements: str
@@ -164,12 +167,12 @@ highest:
   returned: success
   type: str
 lines:
-  description: What would be done with each, for a person.
+  description: The planned action for each server, as lines of text.
   returned: success
   type: list
   elements: str
 code:
-  description: What was refused, as one of the collection's codes.
+  description: The refusal code.
   returned: when refused
   type: str
   sample: server-data-lost

@@ -6,13 +6,13 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: timelock_server_record
-short_description: Write down on a TimeLock server how far it has come
+short_description: Record the state of a TimeLock server on that server
 version_added: 0.1.0
 description:
-  - Keeps a small file in the root of the role timelock_server, mode 0600. The file distinguishes a server that lost its
-    disk from one that has never started.
-  - For O(state=serving) it holds hashes of the files that the server was started with, by which a later run knows
-    whether it must be started anew.
+  - Keeps a small file in O(root), with mode 0600. The file distinguishes a server that lost its disk from one that has
+    never started.
+  - With O(state=serving), the record includes hashes of the files that the server was started with. A later run uses
+    them to decide whether the server needs a restart.
 options:
   root:
     description: The folder that the role timelock_server installs into.
@@ -20,13 +20,15 @@ options:
     required: true
   state:
     description:
-      - V(founding) - it is about to start as new, with all others. V(founded) - all have started. V(serving) - it was
-        started again, and has kept its timestamps.
+      - The state to record.
+      - V(founding) - the server is about to start as new, with all other servers.
+      - V(founded) - all servers have started.
+      - V(serving) - the server was restarted, and has kept its timestamps.
     type: str
     choices: [founding, founded, serving]
     required: true
   cluster:
-    description: The cluster's id, of RV(atlasdb.timelock.timelock_server_plan#module:cluster).
+    description: The cluster's ID, from RV(atlasdb.timelock.timelock_server_plan#module:cluster).
     type: str
     required: true
   members:
@@ -51,7 +53,7 @@ attributes:
     description: Says whether it would write.
     support: full
   diff_mode:
-    description: Has none.
+    description: Shows no diff.
     support: none
 author:
   - the atlasdb.timelock authors (!UNKNOWN)
@@ -69,7 +71,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 record:
-  description: What stands there now, without the hashes.
+  description: The current record, without the hashes.
   returned: success
   type: dict
 """

@@ -9,22 +9,23 @@ module: timestamp_info
 short_description: Look at the timestamp bound of a key-value service
 version_added: 0.1.0
 description:
-  - Returns what the key-value service of an AtlasDB service holds as its timestamp bound, which database that is, and
-    what earlier runs have on record there.
+  - Returns the timestamp bound in the key-value service of an AtlasDB service, the identity of that database, and the
+    record of earlier runs.
   - Writes nothing, and starts no embedded service.
-  - Fails only if it cannot look. If the collection would not touch the bound, RV(code) and RV(reason) say why.
+  - Fails only if it cannot read the store. If the collection would not touch the bound, RV(code) and RV(reason) say
+    why.
 options:
   written:
     description:
-      - Also look what clients have written down last (RV(written)). Each writes a timestamp into the table C(_punch)
-        once a minute, also while it is idle.
+      - Whether to also return the last timestamp that clients recorded, as RV(written). Each client writes a timestamp
+        into the table C(_punch) once a minute, even while idle.
     type: bool
     default: false
     version_added: 0.2.0
   written_before:
     description:
-      - An earlier result with RV(written), of when no client was to run any more. The module fails with
-        C(timelock-not-quiet) where one has written since.
+      - An earlier result with RV(written), taken after all clients should have stopped. The module fails with
+        C(timelock-not-quiet) if a client has written since.
     type: dict
     version_added: 0.2.0
 extends_documentation_fragment:
@@ -63,8 +64,8 @@ EXAMPLES = r"""
 RETURN = r"""
 state:
   description:
-    - V(active) where the bound is live, V(invalidated) where AtlasDB or this collection has put it out of use,
-      V(absent) where there is none, V(ambiguous) where it cannot be said.
+    - The state of the bound. It is V(active) if the bound is live, V(invalidated) if AtlasDB or this collection has
+      invalidated it, V(absent) if there is no bound, and V(ambiguous) if the state is unclear.
   returned: success
   type: str
   sample: active
@@ -78,17 +79,18 @@ backup:
   returned: success
   type: int
 code:
-  description: What would be refused, as one of the collection's codes, or null; why it could not look, where it failed.
+  description: The code with which the collection would refuse this store, or null. If the module failed, the code says
+    why it could not read the store.
   returned: always
   type: str
   sample: bound-ambiguous
 reason:
-  description: The same in words, or null.
+  description: The explanation of RV(code), or null.
   returned: success
   type: str
   sample: public._timestamp has several rows
 empty_table:
-  description: Whether the table is the right one, and holds no number.
+  description: Whether the timestamp table is the expected one, but holds no bound.
   returned: success
   type: bool
   sample: false
@@ -99,14 +101,14 @@ corroboration:
   elements: dict
   contains:
     source:
-      description: Where it was found.
+      description: Where the timestamp was found.
       type: str
       sample: punch table
     number:
       description: The timestamp.
       type: int
 identity:
-  description: What tells this key-value service from every other, and how far its log has come (C(position)).
+  description: The unique identity of the key-value service, and the C(position) of its log.
   returned: success
   type: dict
   sample:
@@ -121,34 +123,34 @@ identity:
     position: 32459840
 written:
   description:
-    - The last of what clients have written down, with the clock of the one that wrote it, in milliseconds since 1970
-      (C(at)), and the C(timestamp); null where there is nothing.
+    - The last entry that a client recorded. It has the C(timestamp), and as C(at) that client's time in milliseconds
+      since 1970. Null if there is no entry.
   returned: with O(written) or O(written_before), where it can be read
   type: dict
 filled:
   description:
-    - Where the state has no number, the name of a table of the service that has rows; else null. Such a store is not a
-      new service's.
+    - The name of a service table that has rows, if the store has no bound or backup. Otherwise null. Such a store does
+      not belong to a new service.
   returned: success
   type: str
 missing_rights:
-  description: The statements that would give the login what the handover needs; empty where it has all.
+  description: The statements that grant the login the missing privileges for the handover. Empty if none are missing.
   returned: success
   type: list
   elements: str
   sample: [GRANT CREATE ON DATABASE orders TO orders]
 record_at_risk:
   description:
-    - Why the record of runs could be lost where the data of the service is not (C(found)), and what mends that
-      (C(do)); null where it could not.
+    - The risk that the record of runs is lost while the service's data survives. C(found) gives the cause, and C(do)
+      the remedy. Null if there is no such risk.
   returned: success
   type: dict
 record:
-  description: What earlier runs wrote down, with C(epoch) and C(holder) of the lock; null where there is none.
+  description: The record of earlier runs, with the C(epoch) and C(holder) of the lock. Null if there is no record.
   returned: success
   type: dict
 found:
-  description: Why it could not look, in a sentence with its values.
+  description: Why the module could not read the store, in a sentence with its values.
   returned: when refused
   type: str
   sample: No connection to db.example.com:5432/orders

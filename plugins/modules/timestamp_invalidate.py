@@ -11,41 +11,42 @@ version_added: 0.1.0
 description:
   - Puts the bound out of use, so that no embedded timestamp service can start on it. Keeps its value, in the same bytes
     that AtlasDB's own migration leaves. This is the point of no return of a handover.
-  - It does so in one transaction, on Cassandra in one conditional batch, and only if the bound is still
-    O(expected_bound), the run that took the proofs still holds the service's lock, every node is proved offline, and
-    TimeLock is proved above the bound.
-  - Where the bound has been invalidated at O(expected_bound) before, it succeeds, asks for no proof, and changes
+  - The change is one transaction, or one conditional batch on Cassandra. It applies only if the bound is still
+    O(expected_bound), and the run that took the proofs still holds the service's lock. Every node must be proved
+    offline, and TimeLock must be proved above the bound.
+  - If the bound is already invalidated at O(expected_bound), the module succeeds, requires no proof, and changes
     nothing.
   - If the database's answer is lost, the module reads the store again before it reports a result.
 options:
   expected_bound:
     description:
-      - What the bound must be, in decimal digits.
+      - The expected value of the bound, in decimal digits.
     type: str
     required: true
   repair:
     description:
-      - Whether to bring a backup that stands in column C(0x7472) of Cassandra's timestamp table, where an old manual
-        procedure put it, to where AtlasDB looks for it. Without it such a store is refused with
-        C(bound-manual-backup). O(expected_bound) is the number that stands there, and the same proofs are asked for.
+      - Whether to move a misplaced backup to where AtlasDB looks for it. An old manual procedure put the backup in
+        column C(0x7472) of Cassandra's timestamp table.
+      - Without this option, such a store is refused with C(bound-manual-backup).
+      - O(expected_bound) must be the number in that column. The usual proofs are required.
     type: bool
     default: false
   fresh_timestamp:
     description:
-      - A timestamp that TimeLock has just given out in the service's namespace, in decimal digits. Only where all nodes
-        are on TimeLock while the bound is live, as after a backup of the store was restored. It must be above
+      - A timestamp that TimeLock has just given out in the service's namespace, in decimal digits. Use it only if all
+        nodes are on TimeLock while the bound is live, as after a backup of the store was restored. It must be above
         O(expected_bound).
-      - What clients write down by wall clock (C(_punch)) is above O(expected_bound) then, and must be below this. It is
-        refused as C(bound-contradicted) otherwise, since the bound may then be too small.
-      - For use by hand, with O(accept_unproven). In a run it is O(timelock_proof) that says it, and only of a service
-        on whose record is that a node was started to migrate itself, and has not.
+      - The timestamps that clients record by wall clock (C(_punch)) are then above O(expected_bound), and must be below
+        this value. Otherwise the module refuses with C(bound-contradicted), because the bound may be too small.
+      - This option is for manual use, and requires O(accept_unproven). A run takes the timestamp from O(timelock_proof)
+        instead, but only if the record shows that a node was started to migrate itself and has not done so.
     type: str
   elapsed:
     description: For how many seconds the service has been down.
     type: float
     default: 0.0
   limit:
-    description: For how many it may be down while its bound is still active. V(0) is no limit.
+    description: The maximum downtime of the service while its bound is still active, in seconds. V(0) is no limit.
     type: float
     default: 0.0
 extends_documentation_fragment:
@@ -122,7 +123,7 @@ accepted_unproven:
   returned: success
   type: str
 code:
-  description: What was refused, as one of the collection's codes.
+  description: The refusal code.
   returned: when refused
   type: str
   sample: bound-moved

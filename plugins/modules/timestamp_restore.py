@@ -9,46 +9,48 @@ module: timestamp_restore
 short_description: Make the timestamp bound of a key-value service live again
 version_added: 0.1.0
 description:
-  - Makes the bound live, so that an embedded timestamp service can start on it, at O(at_least) or higher. It ends above
-    the kept bound, above every number on record, and not below the timestamp of O(timelock_proof).
-  - An active bound below O(at_least) is raised; that asks for no proof of TimeLock. One that is not below it is left
-    alone, and the module succeeds unchanged. No bound is ever lowered, and none is put back to a number that it had,
-    since a process left over from before would go on at that very number.
-  - It does so in one transaction, and only if the run that took the proofs still holds the service's lock, and every
-    node is proved offline.
+  - Makes the bound live at O(at_least) or higher, so that an embedded timestamp service can start on it. The new bound
+    is above the kept bound, above every number on record, and not below the timestamp of O(timelock_proof).
+  - An active bound below O(at_least) is raised, which needs no proof from TimeLock. Any other active bound is left
+    alone, and the module reports no change.
+  - A bound is never lowered. It is never reset to an earlier value, because a leftover process would continue from
+    exactly that value.
+  - The change is one transaction. It applies only if the run that took the proofs still holds the service's lock, and
+    every node is proved offline.
   - If the database's answer is lost, the module reads the store again before it reports a result.
 options:
   at_least:
     description:
-      - What the bound must not be below afterwards, in decimal digits.
+      - The minimum value of the new bound, in decimal digits.
     type: str
     required: true
   raise_only:
     description:
-      - Whether an invalidated bound is refused with C(bound-moved), and not made live again. For raising a live one, so
-        that an invalidation which is still under way never applies.
+      - Whether to refuse an invalidated bound with C(bound-moved), instead of making it live again. Use this to raise a
+        live bound, so that an invalidation still in flight can never apply.
     type: bool
     default: false
   guarded:
     description:
-      - Whether to leave the store as AtlasDB's own migration refuses it, while its embedded service works with it (on
-        PostgreSQL a second column without a value, on Cassandra the kept bound beside the live one). So a node that
-        still starts on TimeLock cannot migrate it again. Wants a proof V(configured) of each of O(nodes) in
-        O(node_proofs).
-      - Without it a store that is guarded is opened for a later migration, and that wants a proof V(serving) of each
-        of O(nodes), and none in O(offline_proofs). Its bound is not changed.
+      - Whether to leave the store guarded. The embedded service works with a guarded store, but AtlasDB's own migration
+        refuses it. So a node that still starts on TimeLock cannot migrate the store again.
+      - On PostgreSQL the guard is a second column without a value. On Cassandra it is the kept bound beside the live
+        one.
+      - Guarding requires a V(configured) proof in O(node_proofs) for each of O(nodes).
+      - If V(false), a guarded store is opened for a later migration, and its bound is not changed. Opening requires a
+        V(serving) proof for each of O(nodes), and needs no O(offline_proofs).
     type: bool
     default: false
   node_proofs:
     description:
-      - What M(atlasdb.timelock.node_online) returned of the nodes as RV(atlasdb.timelock.node_online#module:proofs).
+      - The RV(atlasdb.timelock.node_online#module:proofs) that M(atlasdb.timelock.node_online) returned for the nodes.
     type: list
     elements: dict
     default: []
   timelock_lost:
     description:
-      - Whether TimeLock is lost, so that O(timelock_proof) cannot be had, and O(at_least) is all that says what it gave
-        out. Every other proof is wanted all the same.
+      - Whether TimeLock is lost, so that no O(timelock_proof) is available. O(at_least) is then the only information on
+        the timestamps that TimeLock issued. All other proofs are still required.
     type: bool
     default: false
 extends_documentation_fragment:
@@ -100,7 +102,8 @@ backup:
   type: int
   sample: null
 guarded:
-  description: Whether AtlasDB's own migration refuses the store, and its embedded service works with it; read back.
+  description: Whether the store is guarded, as read back. The embedded service works with a guarded store, but
+    AtlasDB's own migration refuses it.
   returned: success
   type: bool
 accepted_unproven:
@@ -108,7 +111,7 @@ accepted_unproven:
   returned: success
   type: str
 code:
-  description: What was refused, as one of the collection's codes.
+  description: The refusal code.
   returned: when refused
   type: str
   sample: timelock-behind

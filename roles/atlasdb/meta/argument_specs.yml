@@ -9,8 +9,8 @@ argument_specs:
   look:
     short_description: A node of an AtlasDB service
     description:
-      - The variables of a node. Those of a service, such as O(atlasdb_service_name), are best set for the service's
-        group.
+      - The variables of a node. Variables of a whole service, such as O(atlasdb_service_name), are best set for the
+        service's group.
       - The playbooks of this collection use the role. Its entry points are V(look), V(stage), V(stop), V(start) and
         V(put_back), and all read these variables.
     author: the atlasdb.timelock authors
@@ -95,15 +95,15 @@ argument_specs:
             C(password), in its configuration for TimeLock. The run shuts the old login out when all nodes are gone,
             before it reads the bound. So no client with the old configuration reaches the data any more.
           - Make the login beforehand, with the rights of the old one. The collection needs a third login, in
-            O(atlasdb_kvs_overrides), that may shut the old one out. Set it for the group of a service, and keep the
-            password in a vault.
+            O(atlasdb_kvs_overrides), that may shut the old one out. Set this variable for the group of a service, and
+            keep the password in a vault.
         options:
           username:
             type: str
             description: The login.
           password:
             type: str
-            description: Its password, which is written into the configuration.
+            description: The password of the login. It is written into the configuration.
       atlasdb_service_is_new:
         type: bool
         default: false
@@ -137,8 +137,8 @@ argument_specs:
         type: str
         default: ""
         description:
-          - The file with the number of the service's process. Needed for V(command). By default it is every
-            C(var/run/*.pid) for V(sls), and C(/var/run/UNIT.pid) for V(sysvinit). V(systemd) does not use it.
+          - The file with the service's process ID. Needed for V(command). By default it is every C(var/run/*.pid) for
+            V(sls), and C(/var/run/UNIT.pid) for V(sysvinit). V(systemd) does not use it.
       atlasdb_service_ports:
         type: list
         elements: int
@@ -150,13 +150,13 @@ argument_specs:
         type: str
         default: ""
         description:
-          - A URL that answers 200 when the service is well. The node itself asks it, and does not verify its
-            certificate. It is optional.
+          - An optional URL that returns 200 when the service is healthy. The node itself sends the request, and does
+            not verify the certificate.
       atlasdb_stop_timeout:
         type: int
         default: 120
         description:
-          - Seconds to wait until the service has ended. After half of them its processes get a SIGTERM.
+          - Seconds to wait until the service has ended. After half of this time, its processes get a SIGTERM.
       atlasdb_stop_kill:
         type: bool
         default: false

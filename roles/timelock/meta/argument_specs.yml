@@ -9,7 +9,7 @@ argument_specs:
     description:
       - The variables of the handover. Set them for all hosts; O(timelock_adopt_namespace), O(timelock_accept_unproven),
         O(timelock_accept_identity), O(timelock_ignore_sessions) and O(timelock_kvs_known_clients) may be set for the
-        group of one service, and count for that one alone then.
+        group of one service. They then apply only to that service.
       - The playbooks of this collection use the role. Its entry points are V(look), V(first_plan), V(show_plan),
         V(handover), V(verdict) and V(status), and all read these variables.
     author: the atlasdb.timelock authors
@@ -21,9 +21,9 @@ argument_specs:
           {{ groups['timelock_servers'] | default([])
              | atlasdb.timelock.server_urls(hostvars, timelock_protocol, timelock_port, timelock_context_path) }}
         description:
-          - The base URL of every server of the TimeLock cluster. By default the collection makes it of the hosts in the
-            group C(timelock_servers), from C(timelock_server_address) or else C(ansible_host). If somebody else runs
-            TimeLock, name the URLs yourself.
+          - The base URL of every server of the TimeLock cluster. By default the collection builds the URLs from the
+            hosts in the group C(timelock_servers), using C(timelock_server_address) or else C(ansible_host). If
+            somebody else runs TimeLock, name the URLs yourself.
       timelock_protocol:
         type: str
         default: https
@@ -50,7 +50,7 @@ argument_specs:
         type: dict
         default: {}
         description:
-          - What the services' configuration gets as C(sslConfiguration) for TimeLock. All paths are on the nodes.
+          - The value of C(sslConfiguration) for TimeLock in the services' configuration. All paths are on the nodes.
           - C(trustStorePath) is always needed, since an AtlasDB client does not start without it. C(trustStoreType),
             C(keyStorePath), C(keyStorePassword), C(keyStoreType) and C(keyStoreKeyAlias) are optional.
       timelock_ca_path:
@@ -78,7 +78,7 @@ argument_specs:
         type: float
         default: 30
         description:
-          - Seconds for each task that asks TimeLock. They include elections and repetitions.
+          - The timeout of each task that calls TimeLock, in seconds. It includes elections and retries.
       timelock_via:
         type: str
         default: ""
@@ -90,8 +90,8 @@ argument_specs:
         type: str
         default: "{{ timelock_via or 'localhost' }}"
         description:
-          - Another host than the controller that talks to the key-value services and to TimeLock. It needs the packages
-            of the collection's C(requirements.txt), and the files that O(timelock_ca_path) and the like name.
+          - A host that connects to the key-value services and to TimeLock instead of the controller. It needs the
+            packages of the collection's C(requirements.txt), and the files that O(timelock_ca_path) and the like name.
           - It can only be used with C(status.yml). Every other playbook refuses it (C(delegate-elsewhere)), and works
             with O(timelock_via).
       timelock_pipelining:
@@ -137,7 +137,7 @@ argument_specs:
         type: int
         default: 0
         description:
-          - How many services may fail before the run begins no other one.
+          - How many services may fail. If more fail, the run begins no further service.
       timelock_max_proof_age:
         type: float
         default: 300
@@ -160,14 +160,14 @@ argument_specs:
         default: 15
         description:
           - How many seconds C(reverse.yml) and C(rename_namespace.yml) watch the namespace. All nodes are stopped then,
-            so nobody may take timestamps of it.
+            so nobody may take timestamps from it.
       timelock_idle_seconds:
         type: float
         default: 70
         description:
           - Replaces O(timelock_quiet_seconds) if the key-value service may not show every client, as on Cassandra. An
-            idle client takes a timestamp once a minute, or as often as its C(punchIntervalMillis) says. This must be
-            longer.
+            idle client takes a timestamp once a minute, or as often as its C(punchIntervalMillis) says. This value must
+            be longer than that interval.
       timelock_rename_to:
         type: str
         default: ""
@@ -195,7 +195,7 @@ argument_specs:
         elements: dict
         default: []
         description:
-          - Sessions at PostgreSQL that are no AtlasDB client, such as monitoring. Name C(user) and C(application)
+          - Sessions at PostgreSQL that are not AtlasDB clients, such as monitoring. Name C(user) and C(application)
             exactly as C(pg_stat_activity) shows them. Any other session stops the handover.
         options:
           user:
@@ -205,7 +205,7 @@ argument_specs:
           application:
             type: str
             required: true
-            description: Its C(application_name), which may be empty.
+            description: The session's C(application_name), which may be empty.
       timelock_kvs_known_clients:
         type: list
         elements: str
@@ -219,14 +219,14 @@ argument_specs:
         type: str
         default: ""
         description:
-          - The reason for going on without a proof that cannot be had, in your words. The report prints it.
+          - The reason for continuing without a proof that is unavailable, in your own words. The report prints it.
           - It does not override a proof that has failed. A mere yes or no is refused (C(reason-missing)).
       timelock_accept_identity:
         type: str
         default: ""
         description:
-          - The reason for going on with an unfinished run although its key-value service is another one now
-            (C(kvs-identity)), such as after a failover. The new one must have everything that the old one had
+          - The reason for resuming an unfinished run although the identity of its key-value service has changed
+            (C(kvs-identity)), such as after a failover. The new store must have everything that the old store had
             committed. The plan shows the reason.
       timelock_adopt_namespace:
         type: bool
@@ -261,14 +261,15 @@ argument_specs:
         type: bool
         default: false
         description:
-          - Whether C(status.yml) takes a timestamp of each service's namespace. It cannot read TimeLock's counter in
-            another way, and checks nothing that needs the counter without it. The other playbooks always take one.
+          - Whether C(status.yml) takes a timestamp from each service's namespace. That is the only way to read
+            TimeLock's counter. If V(false), the checks that need the counter are skipped. The other playbooks always
+            take a timestamp.
       timelock_history_hours:
         type: int
         default: 0
         description:
-          - How many past hours C(status.yml) checks, to see that each service's timestamps only rose. It reads what the
-            clients wrote down once a minute (C(_punch)), and fails if one was smaller than an earlier one
+          - How many past hours C(status.yml) checks, to see that each service's timestamps only rose. It reads the
+            timestamps that clients recorded once a minute (C(_punch)), and fails if one was smaller than an earlier one
             (C(timestamps-went-back)).
       timelock_repair:
         type: bool

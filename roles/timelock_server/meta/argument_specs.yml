@@ -11,9 +11,9 @@ argument_specs:
         such as O(timelock_server_keystore), for each host.
       - The playbook C(timelock_servers.yml) uses the role. Its entry points are V(look), V(weigh), V(install),
         V(start_first), V(take_over) and V(prove), in this order. V(lock) keeps other runs from the cluster meanwhile.
-      - Of the role timelock it reads C(timelock_port), C(timelock_ca_path), C(timelock_client_cert),
-        C(timelock_client_key), C(timelock_validate_certs) and C(timelock_take_over_run), where they are set. With a
-        C(timelock_context_path) it refuses, since servers that it sets up answer at their root.
+      - This role also reads C(timelock_port), C(timelock_ca_path), C(timelock_client_cert), C(timelock_client_key),
+        C(timelock_validate_certs) and C(timelock_take_over_run) of the role timelock, if they are set. It refuses a
+        C(timelock_context_path), because the servers that it sets up answer at their root.
     author: the atlasdb.timelock authors
     options:
       timelock_server_version:
@@ -70,7 +70,7 @@ argument_specs:
         type: int
         default: 8422
         description:
-          - The port of the server's administration.
+          - The admin port of the server.
       timelock_server_data_directory:
         type: path
         default: "{{ timelock_server_root }}/var/data/paxos"
@@ -81,20 +81,20 @@ argument_specs:
         type: path
         default: "{{ timelock_server_root }}/var/data/sqlitePaxos"
         description:
-          - The folder of the SQLite database. The same rules apply. Neither of the two directories may lie in the
-            other.
+          - The folder of the SQLite database. The rules of O(timelock_server_data_directory) apply. Neither directory
+            may be inside the other.
       timelock_server_backup_directory:
         type: path
         default: "{{ timelock_server_root }}/backups"
         description:
-          - The folder for backups of both directories, which the role makes before an upgrade. Only root can read them.
-            Nothing is ever removed there.
+          - The folder for backups of the Paxos and SQLite directories, which the role makes before an upgrade. Only
+            root can read them. Nothing is ever removed there.
       timelock_server_keystore:
         type: str
         default: ""
         description:
           - The server's key store, a file on the controller. Each server has its own. A cluster of two or more servers
-            needs them.
+            needs key stores.
       timelock_server_keystore_password:
         type: str
         default: ""
@@ -124,16 +124,15 @@ argument_specs:
         type: bool
         default: false
         description:
-          - >-
-            Whether to make a private authority and all stores on the controller, with openssl 3.0 or later. Only for
-            labs: only its file mode protects the key.
+          - Whether to create a private certificate authority and all key and trust stores on the controller, with
+            openssl 3.0 or later. Use it only in labs, because only the file mode protects the authority's key.
       timelock_server_lab_ca_directory:
         type: path
         default: >-
           {{ 'timelock-lab-ca' | atlasdb.timelock.beside_inventory(
              inventory_dir | default(playbook_dir, true), ansible_inventory_sources, true) }}
         description:
-          - The folder of that authority on the controller.
+          - The folder on the controller for the certificate authority of O(timelock_server_lab_ca).
       timelock_server_manager:
         type: str
         default: systemd
@@ -160,8 +159,8 @@ argument_specs:
         type: int
         default: 60
         description:
-          - Seconds to wait until a server has stopped. Then systemd kills it. Without a unit nobody does, and the run
-            ends there.
+          - Seconds to wait until a server has stopped. Then systemd kills it. Without a unit the server is not killed,
+            and the run ends there.
       timelock_server_settings:
         type: dict
         default: {}
@@ -183,6 +182,5 @@ argument_specs:
         type: str
         default: timelock-servers
         description:
-          - >-
-            The namespace of which the role takes timestamps, to see that they rise over every restart. Do not change it
-            later: a new one begins at 1, below all on record.
+          - The namespace from which the role takes timestamps, to check that they increase across every restart. Do not
+            change it later. A new namespace starts at 1, below all recorded timestamps.

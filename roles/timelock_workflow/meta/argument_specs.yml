@@ -6,8 +6,8 @@ argument_specs:
   main:
     short_description: A workflow of an automation controller (AWX), made from a plan
     description:
-      - The playbook C(awx_workflow.yml) is this role. It needs the collection C(awx.awx), which finds the controller by
-        C(CONTROLLER_HOST) and C(CONTROLLER_OAUTH_TOKEN) in the environment.
+      - The playbook C(awx_workflow.yml) runs this role. It needs the collection C(awx.awx), which finds the controller
+        by C(CONTROLLER_HOST) and C(CONTROLLER_OAUTH_TOKEN) in the environment.
     author: the atlasdb.timelock authors
     options:
       timelock_plan_file:
@@ -42,4 +42,5 @@ argument_specs:
       timelock_workflow_jobs_at_once:
         type: int
         default: 1
-        description: How many of these jobs run at a time. The next ones begin when all of them have succeeded.
+        description: How many of the jobs after the approval run at a time. The next ones begin when all of them have
+          succeeded.
