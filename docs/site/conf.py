@@ -17,6 +17,8 @@ exclude_patterns = ["changelogs", "docs/site"]
 
 html_theme = "furo"
 html_title = "atlasdb.timelock"
+html_static_path = ["narrow.css"]
+html_css_files = ["narrow.css"]
 html_show_sphinx = False
 html_copy_source = False
 
