@@ -111,7 +111,7 @@ do:
 import time
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.entry import run_module
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.module_base import run_module
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.sockets import Sockets, Waiting, look
 
 

@@ -193,9 +193,8 @@ python:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.arguments import node_arguments
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.entry import run_module
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.info import look
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.module_base import node_arguments, run_module
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
 
 

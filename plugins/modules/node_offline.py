@@ -110,8 +110,6 @@ import time
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.atlasdb.timelock.plugins.module_utils.addresses import Endpoints
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.arguments import effect_arguments, run_of
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.entry import run_module
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.epoch import (
     MIGRATE,
     RENAME,
@@ -122,6 +120,11 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.epoch import
     require_current,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.lock import node_lock
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.module_base import (
+    effect_arguments,
+    run_module,
+    run_of,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.offline import (
     go_offline,

@@ -84,10 +84,13 @@ import binascii
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk, hold, staging
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.arguments import effect_arguments, run_of
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.entry import run_module
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.epoch import Run, obey, require_current
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.lock import node_lock
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.module_base import (
+    effect_arguments,
+    run_module,
+    run_of,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
 
 

@@ -42,7 +42,7 @@ GUARDS = {
         f"{STORE}::test_a_value_that_a_trigger_puts_in_place_of_ours_is_noticed", "True",
     ),
     "a_restored_bound_is_above_all_that_is_known": Guard(
-        "stores/states.py", "max(at_least, known + 1)", f"{UNITS}/test_states.py", "at_least"
+        "stores/bound_changes.py", "max(at_least, known + 1)", f"{UNITS}/test_bound_changes.py", "at_least"
     ),
     "a_bound_below_what_is_on_record_is_none": Guard(
         "planning/numbers.py", "numbers and number < on_record", f"{UNITS}/planning/test_fleet_plan.py"

@@ -37,11 +37,11 @@ def files() -> list[str]:
 
 
 def added_since(commit: str) -> list[str]:
-    """The files that the commit did not have, under any name. Raises LookupError where git does not know it."""
+    """The files that the commit did not have under their name. Raises LookupError where git does not know it."""
     known = subprocess.run([*GIT, "cat-file", "-e", f"{commit}^{{commit}}"], cwd=ROOT, capture_output=True, check=False)
     if known.returncode != 0:
         raise LookupError(f"this clone has no history back to {commit[:7]}")
-    tracked = _listed("diff", "--name-only", "--find-renames", "--diff-filter=A", commit)
+    tracked = _listed("diff", "--name-only", "--no-renames", "--diff-filter=A", commit)
     return sorted({*tracked, *_listed("ls-files", "--others", "--exclude-standard")})
 
 

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from itertools import zip_longest
 
 from ..printable import printable
@@ -40,12 +41,12 @@ def left(params: dict) -> dict:
     if way == "untouched":
         return {"way": way, "as_it_was": True, "words": _WORDS[way]}
     if way != "back":
-        known = zip_longest(nodes, params["stops"], params["results"], params["starts"], fillvalue={})
+        known: Iterable[tuple] = zip_longest(nodes, params["stops"], params["results"], params["starts"], fillvalue={})
         states = "; ".join(f"{node} {_state(*came)}" for node, *came in known)
         words = _WORDS[way].format(params["playbook"])
         return {"way": way, "as_it_was": False, "words": printable(f"{words}. Of its nodes {states}")}
-    known = zip_longest(nodes, params["results"], params["stops"], fillvalue={})
-    failed = [f"{node}: {why}" for node, result, stop in known if (why := _not_put_back(result, stop))]
+    returns: Iterable[tuple] = zip_longest(nodes, params["results"], params["stops"], fillvalue={})
+    failed = [f"{node}: {why}" for node, result, stop in returns if (why := _not_put_back(result, stop))]
     undone = [one for one in map(hook_undone, nodes, (result or _LOST for result in params["results"])) if one]
     hooks = f"atlasdb_after_start_tasks failed on {'; '.join(undone)}: do by hand what they do" if undone else ""
     if failed:

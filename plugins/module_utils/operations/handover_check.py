@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from ..ansible_errors import AGAIN, do_for
 from ..bound import ACTIVE, INVALIDATED
-from ..effect_on_bound import require_in_time
 from ..identity import later_identity
 from ..planning import manual_migration
 from ..planning.client_migration import require_done, require_told, said_since
@@ -16,12 +15,12 @@ from ..planning.facts import REFUSED, never_held
 from ..planning.numbers import behind, contradiction, of_left_namespace
 from ..proofs import age
 from ..refusal import CODES, Refusal
+from ..stores.bound_changes import another_number, require_in_time
 from ..stores.lock import describe
-from ..stores.states import another_number
 from ..timelock.servers import in_common, in_order
-from . import rename_checks, reverse_checks
+from . import reverse_checks
 from .failed_service import hook_undone, left
-from .start_checks import proved
+from .start_proofs import proved, rename_at, renamed
 
 ARGUMENT_SPEC = {
     "that": {
@@ -104,8 +103,8 @@ def handover_check(params: dict, check_mode: bool) -> dict:
         "reverse_to": reverse_checks.reverse_to,
         "given_back": reverse_checks.given_back,
         "uses_bound": _uses_bound,
-        "rename_at": rename_checks.rename_at,
-        "renamed": rename_checks.renamed,
+        "rename_at": rename_at,
+        "renamed": renamed,
         "other_servers": _other_servers,
         "one_cluster": _one_cluster,
     }

@@ -10,15 +10,14 @@ from contextlib import closing
 
 from ..arguments import KVS, PROOFS
 from ..bound import ACTIVE, INVALIDATED, StoreState, parse_number
-from ..effect_on_bound import change_result, require_in_time, require_proofs
 from ..identity import later_identity
 from ..planning.facts import Record
 from ..planning.numbers import witness_above
 from ..refusal import Refusal
+from ..stores.bound_changes import another_number, change_result, require_in_time, require_proofs, require_usable
 from ..stores.interface import Change, Store
 from ..stores.lock import require_guard
 from ..stores.opening import open_store
-from ..stores.states import another_number, require_usable
 
 ARGUMENT_SPEC = {
     "kvs": KVS,

@@ -10,13 +10,12 @@ from contextlib import closing
 
 from ..arguments import KVS, PROOFS
 from ..bound import ACTIVE, AMBIGUOUS, StoreState, out_of_range, parse_number
-from ..effect_on_bound import change_result, require_proofs
 from ..proofs import CONFIGURED, SERVING, guard_of, require_each
 from ..refusal import Refusal
+from ..stores.bound_changes import change_result, is_restored, next_bound, require_proofs, require_restorable
 from ..stores.interface import Change, Store
 from ..stores.lock import require_guard
 from ..stores.opening import open_store
-from ..stores.states import is_restored, next_bound, require_restorable
 
 ARGUMENT_SPEC = {
     "kvs": KVS,

@@ -102,12 +102,13 @@ def _rewritten(before: dict, now: dict) -> list:
 
     A file that a run has already switched in gets no new content.
     """
-    digests, diffs = (before[key] if isinstance(before[key], dict) else {} for key in ("digests", "diffs"))
+    digests = before["digests"] if isinstance(before["digests"], dict) else {}
+    diffs = before["diffs"] if isinstance(before["diffs"], dict) else {}
     same = [node for node, digest in now["digests"].items() if digest == digests.get(node)]
     return [node for node in same if diffs.get(node) != now["diffs"].get(node)]
 
 
-def _number(value) -> int:
+def _number(value: int | str) -> int:
     """A bound from an int (in a plan) or decimal text (in a file). Any other value counts as above every bound."""
     try:
         return value if isinstance(value, int) else parse_number(value, "bound")
@@ -115,7 +116,7 @@ def _number(value) -> int:
         return MAX_LONG
 
 
-def _words(value) -> str:
+def _words(value: object) -> str:
     if isinstance(value, dict):
         return ", ".join(f"{name} {each}" for name, each in value.items())
     return ", ".join(value) if isinstance(value, list) else str(value)

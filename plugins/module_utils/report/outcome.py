@@ -36,7 +36,7 @@ def ended(lines: list, plan: dict) -> dict:
     stop, (first, others, last) = steps[1], steps[-3:]
     well = _at(own, last, "handover_record", _DONE)
     failed = effects[-1]["came"] not in _DONE or any(line["step"] == PUT_BACK for line in effects)
-    told = {"outcome": _OUTCOMES[last] if well else FAILED if failed else None}
+    told: dict = {"outcome": _OUTCOMES[last] if well else FAILED if failed else None}
     read = _seen(own, "read", journal.LOOKS["timestamp_info"])
     told["ts"] = None if read is None else _text(read.get("bound" if read.get("state") == ACTIVE else "backup"))
     fresh = _seen(own, "read_back", journal.LOOKS["timelock_info"])
@@ -65,7 +65,7 @@ def left_down(lines: list) -> dict:
             nodes.setdefault(line["node"], line["time"])
         elif _is_up(line):
             nodes.pop(line["node"], None)
-    earlier = {name for name in down if began_earlier([line for line in lines if line["service"] == name])}
+    earlier = {name for name, own in journal.by_service(lines).items() if began_earlier(own)}
     return {
         name: {"nodes": list(nodes), "since": None if name in earlier else min(nodes.values())}
         for name, nodes in down.items()

@@ -13,13 +13,13 @@ from ..bound import ABSENT, ACTIVE, AMBIGUOUS, INVALIDATED, StoreState
 from ..proofs import Guard
 from ..refusal import Refusal
 from . import cassandra_cluster, cassandra_punch, cassandra_row, lock
+from .bound_changes import another_number, is_restored, next_bound, require_openable, require_restorable, require_usable
 from .cassandra_connection import THRIFT_PORT, CassandraConnection, NotUnderstood, Unsettled
 from .cassandra_login import CassandraLogins
 from .cassandra_record import CassandraRecord
 from .cassandra_rights import missing_use
 from .cassandra_row import TABLE, Cell, Cells
 from .interface import PUNCH_TABLE, Change, LoginChange, LoginState, Record, Store, unseen
-from .states import another_number, is_restored, next_bound, require_openable, require_restorable, require_usable
 
 SETTLE_SECONDS = 45
 _PAUSE_SECONDS = 0.3

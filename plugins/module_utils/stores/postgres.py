@@ -13,10 +13,10 @@ from ..cluster_sessions import words
 from ..proofs import Guard
 from ..refusal import Refusal
 from . import lock, postgres_login, postgres_punch, postgres_record, postgres_server, postgres_table
+from .bound_changes import another_number, is_restored, next_bound, require_openable, require_restorable, require_usable
 from .interface import PUNCH_TABLE, Change, LoginChange, LoginState, Record, Store, unseen
 from .postgres_connection import ConnectionLost, PostgresConnection
 from .postgres_table import LEGACY, LIVE, Place
-from .states import another_number, is_restored, next_bound, require_openable, require_restorable, require_usable
 
 SESSIONS_END_SECONDS = 15
 QUIET_LOOKS = 3

@@ -18,15 +18,15 @@ from functools import partial
 from ..bound import LARGEST_BOUND
 from ..refusal import Refusal
 from ..way import explained
-from . import wire
+from . import transport
 from .namespace import require_namespace
 from .servers import Server, find_listed, majority, parse_servers
-from .wire import Deadline
+from .transport import Deadline
 
-_LEADER_PING = wire.Request("GET", "/leader/ping", 200, wire.parse_bool)
-_LEADER_UUID = wire.Request("GET", "/leader/uuid", 200, wire.parse_uuid)
-_LIFECYCLE_ID = wire.Request("POST", "/tl/management/getServerLifecycleId", 200, wire.parse_uuid, bearer=True)
-_NAMESPACES = wire.Request("POST", "/tl/management/getNamespaces", 200, wire.parse_names, bearer=True)
+_LEADER_PING = transport.Request("GET", "/leader/ping", 200, transport.parse_bool)
+_LEADER_UUID = transport.Request("GET", "/leader/uuid", 200, transport.parse_uuid)
+_LIFECYCLE_ID = transport.Request("POST", "/tl/management/getServerLifecycleId", 200, transport.parse_uuid, bearer=True)
+_NAMESPACES = transport.Request("POST", "/tl/management/getNamespaces", 200, transport.parse_names, bearer=True)
 
 _FIRST_PAUSE = 0.05
 _LONGEST_PAUSE = 1.0
@@ -36,7 +36,11 @@ _SETTLE_SECONDS = 1.0
 """How long a server may go on pointing elsewhere after another has become leader."""
 _DIAGNOSIS_SECONDS = 2.0
 
-_CODES = {wire.TLS: "timelock-tls", wire.NOT_TIMELOCK: "timelock-not-timelock", wire.SILENT: "timelock-unreachable"}
+_CODES = {
+    transport.TLS: "timelock-tls",
+    transport.NOT_TIMELOCK: "timelock-not-timelock",
+    transport.SILENT: "timelock-unreachable",
+}
 
 
 class TimeLock:
@@ -45,7 +49,7 @@ class TimeLock:
     ``servers`` are base URLs with their context path (https://HOST:PORT or https://HOST:PORT/CONTEXT);
     ``deadline`` are the seconds for everything asked of the object, repetitions and waiting for an election
     included; ``request_timeout`` the seconds for one request. A server's redirect is never followed to a
-    server that is not listed. Proxies of the environment are ignored (see ``wire.Wire``).
+    server that is not listed. Proxies of the environment are ignored (see ``transport.Transport``).
 
     Asking for a namespace in any way creates it (TimeLock 0.905.0): ``ping``, ``fresh_timestamp`` and
     ``fast_forward`` do; ``nodes`` and ``namespaces`` do not.
@@ -69,8 +73,8 @@ class TimeLock:
         self.servers = parse_servers(servers)
         self.quorum = majority(len(self.servers))
         encrypted = any(server.scheme == "https" for server in self.servers)
-        context = wire.tls_context(ca_path, client_cert, client_key, validate_certs) if encrypted else None
-        self._wire = wire.Wire(context, request_timeout)
+        context = transport.tls_context(ca_path, client_cert, client_key, validate_certs) if encrypted else None
+        self._transport = transport.Transport(context, request_timeout)
         reserve = min(_DIAGNOSIS_SECONDS, deadline / 4)
         self._whole = Deadline(deadline)
         self._trying = Deadline(deadline - reserve)
@@ -125,30 +129,30 @@ class TimeLock:
                 found = f"{', '.join(self.urls)} do not list their namespaces, as TimeLock does since 0.211.2."
                 raise Refusal("timelock-too-old", found) from None
             raise
-        return sorted({name for answer in answers if answer.kind == wire.ANSWERED for name in answer.value})
+        return sorted({name for answer in answers if answer.kind == transport.ANSWERED for name in answer.value})
 
     def _has_no_list(self) -> bool:
         """Whether a majority of the servers are TimeLock but lack the endpoint that lists namespaces."""
         listings, pings = (self._ask_all(request, self._whole) for request in (_NAMESPACES, _LEADER_PING))
-        lacking = [listing.status == 404 and ping.kind == wire.ANSWERED for listing, ping in zip(listings, pings)]
+        lacking = [listing.status == 404 and ping.kind == transport.ANSWERED for listing, ping in zip(listings, pings)]
         return sum(lacking) >= self.quorum
 
     def ping(self, namespace: str) -> dict:
         """Ask for ``namespace`` through every server, which creates it and wakes the election, until exactly
         one leads.
 
-        Returns ``leader`` (a URL) and ``answers``: for each server ``url``, ``answer`` (a kind of ``wire``),
+        Returns ``leader`` (a URL) and ``answers``: for each server ``url``, ``answer`` (a kind of ``transport``),
         ``detail``, and ``leader``, the URL of the leader that it sees (or None). A pong proves that its server leads
         with a quorum, but not that the namespace can issue timestamps.
         """
         path = f"/{require_namespace(namespace)}/timestamp-management/ping"
-        request = wire.Request("GET", path, 200, wire.parse_pong)
+        request = transport.Request("GET", path, 200, transport.parse_pong)
         election = self._trying.cut(_ELECTION_SECONDS)
         settling = None
         answers, pongs = [], []
         for answers in self._rounds(lambda: self._ask_all(request, self._trying)):
             self._require_listed(answers)
-            pongs = [answer for answer in answers if answer.kind == wire.ANSWERED]
+            pongs = [answer for answer in answers if answer.kind == transport.ANSWERED]
             if len(pongs) == 1:
                 settling = settling or Deadline(_SETTLE_SECONDS)
                 if not settling.left() or self._agree(answers, pongs[0].server):
@@ -173,7 +177,7 @@ class TimeLock:
         ``bound-out-of-range`` for one below 1 or without headroom.
         """
         path = f"/{require_namespace(namespace)}/timestamp/fresh-timestamp"
-        number = self._ask_leader(namespace, wire.Request("POST", path, 200, wire.parse_long))
+        number = self._ask_leader(namespace, transport.Request("POST", path, 200, transport.parse_long))
         before = self._highest.get(namespace)
         if before is not None and number <= before:
             raise Refusal(
@@ -199,13 +203,13 @@ class TimeLock:
                 "bound-out-of-range", f"A fast-forward to {timestamp} is refused; the largest is {LARGEST_BOUND}."
             )
         path = f"/{require_namespace(namespace)}/timestamp-management/fast-forward?currentTimestamp={timestamp:d}"
-        self._ask_leader(namespace, wire.Request("POST", path, 204, wire.parse_nothing))
+        self._ask_leader(namespace, transport.Request("POST", path, 204, transport.parse_nothing))
 
-    def _ask_all(self, request: wire.Request, deadline: Deadline) -> list[wire.Answer]:
+    def _ask_all(self, request: transport.Request, deadline: Deadline) -> list[transport.Answer]:
         with ThreadPoolExecutor(max_workers=len(self.servers)) as pool:
-            return list(pool.map(lambda server: self._wire.ask(server, request, deadline), self.servers))
+            return list(pool.map(lambda server: self._transport.ask(server, request, deadline), self.servers))
 
-    def _ask_who_leads(self, deadline: Deadline) -> list[wire.Answer]:
+    def _ask_who_leads(self, deadline: Deadline) -> list[transport.Answer]:
         """Each server's answer to whether it leads: True, False, or None if it has no cluster-wide leader.
 
         With ``leader-mode: LEADER_PER_CLIENT`` there is no path /leader (PaxosResourcesFactory.java, 0.1175.0). A
@@ -220,11 +224,11 @@ class TimeLock:
             for answer, listing in zip(answers, listings)
         ]
 
-    def _ask_quorum(self, ask: Callable[[Deadline], list[wire.Answer]]) -> list[wire.Answer]:
+    def _ask_quorum(self, ask: Callable[[Deadline], list[transport.Answer]]) -> list[transport.Answer]:
         """All servers' answers from the first round in which a majority succeeds."""
         answers = []
         for answers in self._rounds(lambda: ask(self._trying)):
-            if sum(answer.kind == wire.ANSWERED for answer in answers) >= self.quorum:
+            if sum(answer.kind == transport.ANSWERED for answer in answers) >= self.quorum:
                 return answers
             if _hopeless(answers):
                 break
@@ -240,16 +244,16 @@ class TimeLock:
             if not self._trying.pause(pause):
                 return
             answers = ask()
-            if self._trying.left() or any(answer.kind == wire.ANSWERED for answer in answers):
+            if self._trying.left() or any(answer.kind == transport.ANSWERED for answer in answers):
                 yield answers
 
-    def _describe(self, answers: list[wire.Answer]) -> list[dict]:
+    def _describe(self, answers: list[transport.Answer]) -> list[dict]:
         one_leads = any(answer.value is not None for answer in answers)
         identity = _LEADER_UUID if one_leads else _LIFECYCLE_ID
         uuids = {answer.server: answer.value for answer in self._ask_all(identity, self._whole)}
         nodes = []
         for answer in answers:
-            reachable = answer.kind == wire.ANSWERED
+            reachable = answer.kind == transport.ANSWERED
             nodes.append(
                 {
                     "url": answer.server.url,
@@ -262,31 +266,31 @@ class TimeLock:
             )
         return nodes
 
-    def _ask_leader(self, namespace: str, request: wire.Request):
+    def _ask_leader(self, namespace: str, request: transport.Request):
         """The value of the first 2xx answer. Servers are tried in turn, redirect targets first, until the deadline."""
         slow: set[Server] = set()
         answers = []
         for answers in self._rounds(lambda: self._sweep(request, slow)):
             last = answers[-1]
-            if last.kind == wire.ANSWERED:
+            if last.kind == transport.ANSWERED:
                 self._leader = last.server
                 return last.value
             self._require_listed(answers)
             if _hopeless(answers):
                 raise self._below_quorum(answers)
             slow.clear()
-            slow.update(answer.server for answer in answers if answer.kind == wire.SILENT)
+            slow.update(answer.server for answer in answers if answer.kind == transport.SILENT)
         raise self._no_answer(namespace, answers)
 
-    def _sweep(self, request: wire.Request, slow: set[Server]) -> list[wire.Answer]:
+    def _sweep(self, request: transport.Request, slow: set[Server]) -> list[transport.Answer]:
         """Each server's answer, ending with the first success."""
         waiting = sorted(self.servers, key=lambda server: (server in slow, server != self._leader))
-        answers: list[wire.Answer] = []
+        answers: list[transport.Answer] = []
         while waiting:
             self.requests += 1
-            answer = self._wire.ask(waiting.pop(0), request, self._trying)
+            answer = self._transport.ask(waiting.pop(0), request, self._trying)
             answers.append(answer)
-            if answer.kind == wire.ANSWERED:
+            if answer.kind == transport.ANSWERED:
                 break
             target = find_listed(self.servers, answer.target) if answer.target else None
             if target in waiting:
@@ -294,14 +298,14 @@ class TimeLock:
                 waiting.insert(0, target)
         return answers
 
-    def _agree(self, answers: list[wire.Answer], leader: Server) -> bool:
+    def _agree(self, answers: list[transport.Answer], leader: Server) -> bool:
         """Whether every other server that answered points to ``leader``."""
-        others = [answer for answer in answers if answer.kind in (wire.REDIRECTED, wire.NOT_LEADING)]
+        others = [answer for answer in answers if answer.kind in (transport.REDIRECTED, transport.NOT_LEADING)]
         return all(answer.target and find_listed(self.servers, answer.target) == leader for answer in others)
 
-    def _reported(self, answer: wire.Answer) -> dict:
+    def _reported(self, answer: transport.Answer) -> dict:
         seen = find_listed(self.servers, answer.target) if answer.target else None
-        if answer.kind == wire.ANSWERED:
+        if answer.kind == transport.ANSWERED:
             seen = answer.server
         return {
             "url": answer.server.url,
@@ -310,7 +314,7 @@ class TimeLock:
             "leader": seen.url if seen else None,
         }
 
-    def _require_listed(self, answers: list[wire.Answer]) -> None:
+    def _require_listed(self, answers: list[transport.Answer]) -> None:
         for answer in answers:
             if answer.target and find_listed(self.servers, answer.target) is None:
                 raise Refusal(
@@ -318,32 +322,34 @@ class TimeLock:
                     f"{answer.server.url} {answer.words}, which is not in the list: {', '.join(self.urls)}.",
                 )
 
-    def _below_quorum(self, answers: list[wire.Answer]) -> Refusal:
+    def _below_quorum(self, answers: list[transport.Answer]) -> Refusal:
         kinds = {answer.kind for answer in answers}
         code = next((_CODES[kind] for kind in _CODES if kind in kinds), "timelock-unreachable")
         found = f"No quorum of {self.quorum} of {len(self.servers)} servers answers: {_words(answers)}."
-        silent = [answer.server for answer in answers if answer.kind == wire.SILENT]
+        silent = [answer.server for answer in answers if answer.kind == transport.SILENT]
         return explained(Refusal(code, found), [(server.host, server.port) for server in silent])
 
-    def _no_answer(self, namespace: str, answers: list[wire.Answer]) -> Refusal:
+    def _no_answer(self, namespace: str, answers: list[transport.Answer]) -> Refusal:
         """The refusal that says why no server served ``namespace`` in time. Its diagnosis creates nothing."""
         found = f"No server served namespace {namespace} in time: {_words(answers)}."
-        listing = [answer.value for answer in self._ask_all(_NAMESPACES, self._whole) if answer.kind == wire.ANSWERED]
+        listing = [
+            answer.value for answer in self._ask_all(_NAMESPACES, self._whole) if answer.kind == transport.ANSWERED
+        ]
         absent = len(listing) >= self.quorum and not any(namespace in names for names in listing)
-        if any(answer.kind == wire.FAILED for answer in answers):
+        if any(answer.kind == transport.FAILED for answer in answers):
             if absent:
                 return Refusal("timelock-client-limit", f"{found} It was not created.")
             return Refusal("timelock-stuck", f"{found} It seems to exist.")
-        if any(answer.kind == wire.NOT_TIMELOCK and answer.status in (200, 204) for answer in answers):
+        if any(answer.kind == transport.NOT_TIMELOCK and answer.status in (200, 204) for answer in answers):
             return Refusal("timelock-not-timelock", found)
-        pings = [answer for answer in self._ask_who_leads(self._whole) if answer.kind == wire.ANSWERED]
+        pings = [answer for answer in self._ask_who_leads(self._whole) if answer.kind == transport.ANSWERED]
         if len(pings) < self.quorum:
             return self._below_quorum(answers)
         leaders = [answer.server.url for answer in pings if answer.value]
         if len(leaders) > 1:
             return Refusal("timelock-many-leaders", f"{found} {' and '.join(leaders)} call themselves leader.")
         may_lead = {answer.server for answer in pings if answer.value is not False}
-        silenced = [answer.kind == wire.NOT_LEADING for answer in answers if answer.server in may_lead]
+        silenced = [answer.kind == transport.NOT_LEADING for answer in answers if answer.server in may_lead]
         if absent and silenced and all(silenced):
             return Refusal("timelock-client-limit", f"{found} The leader did not create it.")
         return Refusal("timelock-no-leader", f"{found} {' and '.join(leaders) or 'No server'} claims to lead.")
@@ -356,10 +362,10 @@ def _pauses():
         pause = min(2 * pause, _LONGEST_PAUSE)
 
 
-def _hopeless(answers: list[wire.Answer]) -> bool:
+def _hopeless(answers: list[transport.Answer]) -> bool:
     """Whether all ``answers`` are failures that waiting cannot fix."""
-    return all(answer.kind in (wire.TLS, wire.NOT_TIMELOCK) for answer in answers)
+    return all(answer.kind in (transport.TLS, transport.NOT_TIMELOCK) for answer in answers)
 
 
-def _words(answers: list[wire.Answer]) -> str:
+def _words(answers: list[transport.Answer]) -> str:
     return "; ".join(f"{answer.server.url} {answer.words}" for answer in answers)

@@ -12,7 +12,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres_parameters import parameters_of
-from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import wire
+from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import transport
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.servers import find_listed, parse_servers
 from ansible_collections.atlasdb.timelock.plugins.module_utils.way import Way, explained, taken, taking
 
@@ -65,9 +65,9 @@ def test_timelock_is_asked_by_its_name_wherever_the_way_begins():
     with HTTPServer(("127.0.0.1", 0), Answering) as here:
         threading.Thread(target=here.handle_request, daemon=True).start()
         with taking(Detour(here.server_port)):
-            request = wire.Request("GET", "/leader/ping", 200, wire.parse_bool)
-            answer = wire.Wire(None, 5).ask(server, request, wire.Deadline(5))
-    assert (answer.kind, answer.value, heard) == (wire.ANSWERED, True, ["timelock-1.invalid:8421"])
+            request = transport.Request("GET", "/leader/ping", 200, transport.parse_bool)
+            answer = transport.Transport(None, 5).ask(server, request, transport.Deadline(5))
+    assert (answer.kind, answer.value, heard) == (transport.ANSWERED, True, ["timelock-1.invalid:8421"])
 
 
 def test_a_server_that_another_one_names_is_known_by_the_addresses_that_the_way_gives():

@@ -12,18 +12,20 @@ import io
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import MAX_LONG
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import client, wire
+from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import client, transport
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.servers import parse_server
 from ansible_collections.atlasdb.timelock.tests.unit.hostile import NASTY, TEXTS
 from hypothesis import example, given
 from hypothesis import strategies as st
 
 SERVER = parse_server("https://tl-1:8421")
-FRESH = wire.Request("POST", "/orders/timestamp/fresh-timestamp", 200, wire.parse_long)
+FRESH = transport.Request("POST", "/orders/timestamp/fresh-timestamp", 200, transport.parse_long)
 REQUESTS = [
     client._LEADER_PING, client._LEADER_UUID, client._NAMESPACES, FRESH,
-    wire.Request("POST", "/orders/timestamp-management/fast-forward?currentTimestamp=1", 204, wire.parse_nothing),
-    wire.Request("GET", "/orders/timestamp-management/ping", 200, wire.parse_pong),
+    transport.Request(
+        "POST", "/orders/timestamp-management/fast-forward?currentTimestamp=1", 204, transport.parse_nothing
+    ),
+    transport.Request("GET", "/orders/timestamp-management/ping", 200, transport.parse_pong),
 ]  # fmt: skip
 STATUSES = st.one_of(st.sampled_from([200, 204, 301, 308, 401, 404, 429, 500, 502, 503, 504]), st.integers(100, 599))
 LINES = TEXTS.map(lambda text: text.encode("utf-8", "replace").replace(b"\r", b"").replace(b"\n", b"")[:60_000])
@@ -45,11 +47,11 @@ def headers(location: bytes, content_type: bytes):
 @example(FRESH, 418, b"", b"a/" + b"b" * 60_000, b"x")
 @example(client._NAMESPACES, 200, b"", b"text/html", b"[" * 100_000)
 def test_an_answer_is_told_in_few_words_that_can_be_printed(request_, status, location, content_type, body):
-    answer = wire._judge(SERVER, request_, status, headers(location, content_type), body)
+    answer = transport._judge(SERVER, request_, status, headers(location, content_type), body)
     assert answer.words.isprintable()
     target = len(answer.target.url) if answer.target else 0
     assert len(answer.words) < 250 + target
-    if answer.kind == wire.ANSWERED:
+    if answer.kind == transport.ANSWERED:
         assert status == request_.success
         assert request_ is not FRESH or -MAX_LONG - 1 <= answer.value <= MAX_LONG
     else:

@@ -16,12 +16,12 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import (
     StoreState,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import Record
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.states import (
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.bound_changes import (
     next_bound,
     require_restorable,
     require_usable,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import Record
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 

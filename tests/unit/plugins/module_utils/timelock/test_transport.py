@@ -11,11 +11,11 @@ import threading
 import time
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import wire
+from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import transport
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.servers import parse_server
-from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.wire import Deadline
+from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.transport import Deadline
 
-FRESH = wire.Request("POST", "/orders/timestamp/fresh-timestamp", 200, wire.parse_long)
+FRESH = transport.Request("POST", "/orders/timestamp/fresh-timestamp", 200, transport.parse_long)
 JSON = {"Content-Type": "application/json"}
 HTML = {"Content-Type": "text/html; charset=utf-8"}
 
@@ -27,7 +27,7 @@ def answer_to(make_cluster):
 
     def ask(reply, seconds=10.0, request=FRESH):
         cluster.script(0, "fresh-timestamp", reply)
-        return wire.Wire(None, seconds).ask(parse_server(cluster.urls[0]), request, Deadline(20.0))
+        return transport.Transport(None, seconds).ask(parse_server(cluster.urls[0]), request, Deadline(20.0))
 
     ask.cluster = cluster
     return ask
@@ -56,7 +56,7 @@ def raw_server():
     def ask(*pieces, pause=0.0, seconds=10.0):
         script.update(pieces=pieces, pause=pause)
         server = parse_server(f"http://127.0.0.1:{listening.getsockname()[1]}")
-        return wire.Wire(None, seconds).ask(server, FRESH, Deadline(20.0))
+        return transport.Transport(None, seconds).ask(server, FRESH, Deadline(20.0))
 
     yield ask
     listening.shutdown(socket.SHUT_RDWR)
@@ -66,7 +66,7 @@ def raw_server():
 @pytest.mark.parametrize("number", [1, 0, -5, 2**63 - 1, -(2**63), 9007199254740993])
 def test_a_64_bit_integer_is_read_exactly(answer_to, number):
     answer = answer_to((200, JSON, f"{number}\n"))
-    assert (answer.kind, answer.value) == (wire.ANSWERED, number)
+    assert (answer.kind, answer.value) == (transport.ANSWERED, number)
     assert isinstance(answer.value, int)
 
 
@@ -76,25 +76,31 @@ def test_a_64_bit_integer_is_read_exactly(answer_to, number):
 )
 def test_a_body_that_is_no_64_bit_integer_is_not_timelock(answer_to, body):
     answer = answer_to((200, {"Content-Length": str(len(body.encode())), **JSON}, body))
-    assert answer.kind == wire.NOT_TIMELOCK
+    assert answer.kind == transport.NOT_TIMELOCK
     assert answer.value is None
 
 
 @pytest.mark.parametrize("status", [201, 204, 301, 302, 307, 400, 401, 403, 404, 405, 406])
 def test_a_status_that_timelock_does_not_give_there_is_not_timelock(answer_to, status):
-    assert answer_to((status, {"Location": "https://sso.example/login", **HTML}, "")).kind == wire.NOT_TIMELOCK
+    assert answer_to((status, {"Location": "https://sso.example/login", **HTML}, "")).kind == transport.NOT_TIMELOCK
 
 
 def test_a_login_page_is_not_timelock_and_nothing_of_it_is_repeated(answer_to):
     answer = answer_to((200, HTML, "<html><form action='/login?token=hunter2'></html>"))
-    assert answer.kind == wire.NOT_TIMELOCK
+    assert answer.kind == transport.NOT_TIMELOCK
     assert "text/html" in answer.words
     assert "hunter2" not in answer.words
 
 
 @pytest.mark.parametrize(
     ("status", "kind"),
-    [(503, wire.NOT_LEADING), (429, wire.NOT_LEADING), (500, wire.FAILED), (502, wire.SILENT), (504, wire.SILENT)],
+    [
+        (503, transport.NOT_LEADING),
+        (429, transport.NOT_LEADING),
+        (500, transport.FAILED),
+        (502, transport.SILENT),
+        (504, transport.SILENT),
+    ],
 )
 def test_a_server_that_cannot_answer_now_may_be_asked_again(answer_to, status, kind):
     assert answer_to((status, HTML, "<html></html>")).kind == kind
@@ -112,7 +118,7 @@ def test_an_error_body_of_another_form_is_not_told(answer_to, body):
 
 def test_a_308_names_the_base_of_another_server(answer_to):
     answer = answer_to((308, {"Location": "https://tl-2:8421/timelock/api"}, ""))
-    assert answer.kind == wire.REDIRECTED
+    assert answer.kind == transport.REDIRECTED
     assert answer.target == parse_server("https://tl-2:8421/timelock/api")
 
 
@@ -128,7 +134,7 @@ def test_a_308_names_the_base_of_another_server(answer_to):
 )
 def test_a_308_that_timelock_would_not_send_is_not_followed(answer_to, headers):
     answer = answer_to((308, headers, ""))
-    assert (answer.kind, answer.target) == (wire.NOT_TIMELOCK, None)
+    assert (answer.kind, answer.target) == (transport.NOT_TIMELOCK, None)
     assert "hunter2" not in answer.words
 
 
@@ -139,8 +145,8 @@ def test_a_server_that_stays_silent_is_left_in_time(answer_to, took):
 
 def test_no_request_is_sent_after_the_deadline(answer_to):
     server = parse_server(answer_to.cluster.urls[0])
-    answer = wire.Wire(None, 1.0).ask(server, FRESH, Deadline(0.0))
-    assert (answer.kind, answer.words) == (wire.SILENT, "was not asked, for want of time")
+    answer = transport.Transport(None, 1.0).ask(server, FRESH, Deadline(0.0))
+    assert (answer.kind, answer.words) == (transport.SILENT, "was not asked, for want of time")
     assert answer_to.cluster.asked("") == []
 
 
@@ -157,8 +163,8 @@ def test_a_body_without_end_is_not_read_to_its_end(raw_server):
 
 
 def test_a_refused_connection_is_silence(closed_url):
-    answer = wire.Wire(None, 1.0).ask(parse_server(closed_url), FRESH, Deadline(1.0))
-    assert (answer.kind, answer.words) == (wire.SILENT, "gave no answer (Connection refused)")
+    answer = transport.Transport(None, 1.0).ask(parse_server(closed_url), FRESH, Deadline(1.0))
+    assert (answer.kind, answer.words) == (transport.SILENT, "gave no answer (Connection refused)")
 
 
 @pytest.mark.parametrize(
@@ -172,7 +178,7 @@ def test_a_refused_connection_is_silence(closed_url):
     ],
 )
 def test_half_a_number_is_never_taken_for_a_number(raw_server, sent):
-    assert raw_server(sent).kind == wire.SILENT
+    assert raw_server(sent).kind == transport.SILENT
 
 
 def test_a_chunked_number_is_read(raw_server):
@@ -181,7 +187,7 @@ def test_a_chunked_number_is_read(raw_server):
 
 
 def test_what_does_not_speak_http_is_not_timelock(raw_server):
-    assert raw_server(b"SSH-2.0-OpenSSH_9.2\r\n").kind == wire.NOT_TIMELOCK
+    assert raw_server(b"SSH-2.0-OpenSSH_9.2\r\n").kind == transport.NOT_TIMELOCK
 
 
 def test_timelock_is_told_that_its_redirects_are_understood(answer_to):
@@ -200,12 +206,12 @@ def test_a_proxy_of_the_environment_is_not_used(answer_to, closed_url, monkeypat
 @pytest.mark.parametrize(
     ("parse", "good", "value"),
     [
-        (wire.parse_pong, "pong", "pong"),
-        (wire.parse_bool, "true", True),
-        (wire.parse_bool, "false", False),
-        (wire.parse_uuid, '"C30124BE-d44f-48ba-9573-bf4f0464d315"', "c30124be-d44f-48ba-9573-bf4f0464d315"),
-        (wire.parse_names, '["tom","alpha"]', ["tom", "alpha"]),
-        (wire.parse_nothing, "", None),
+        (transport.parse_pong, "pong", "pong"),
+        (transport.parse_bool, "true", True),
+        (transport.parse_bool, "false", False),
+        (transport.parse_uuid, '"C30124BE-d44f-48ba-9573-bf4f0464d315"', "c30124be-d44f-48ba-9573-bf4f0464d315"),
+        (transport.parse_names, '["tom","alpha"]', ["tom", "alpha"]),
+        (transport.parse_nothing, "", None),
     ],
 )
 def test_a_body_of_the_right_form_is_read(parse, good, value):
@@ -215,15 +221,15 @@ def test_a_body_of_the_right_form_is_read(parse, good, value):
 @pytest.mark.parametrize(
     ("parse", "bad"),
     [
-        (wire.parse_pong, "pong!"),
-        (wire.parse_pong, ""),
-        (wire.parse_bool, "True"),
-        (wire.parse_bool, "1"),
-        (wire.parse_uuid, "c30124be"),
-        (wire.parse_names, '{"tom": 1}'),
-        (wire.parse_names, '["tom", 1]'),
-        (wire.parse_names, "<html>"),
-        (wire.parse_nothing, "ok"),
+        (transport.parse_pong, "pong!"),
+        (transport.parse_pong, ""),
+        (transport.parse_bool, "True"),
+        (transport.parse_bool, "1"),
+        (transport.parse_uuid, "c30124be"),
+        (transport.parse_names, '{"tom": 1}'),
+        (transport.parse_names, '["tom", 1]'),
+        (transport.parse_names, "<html>"),
+        (transport.parse_nothing, "ok"),
     ],
 )
 def test_a_body_of_another_form_is_refused(parse, bad):

@@ -2,19 +2,20 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a state of the bound allows, whatever store it is in."""
+"""The rules for a change of the bound in any store: which state and which proofs it needs, and what it returns."""
 
 from __future__ import annotations
 
 from ..bound import ACTIVE, StoreState, out_of_range
+from ..proofs import Guard, guard_of, require_offline, require_timelock
 from ..refusal import CODES, Refusal
-from .interface import Record
+from .interface import Change, Record, Store
 
 
 def require_usable(state: StoreState) -> None:
     """Refuse with the state's own code where there is one."""
     if state.code:
-        raise Refusal(state.code, state.reason)
+        raise Refusal(state.code, str(state.reason))
 
 
 def another_number(number: int, expected: int) -> Refusal:
@@ -25,7 +26,8 @@ def another_number(number: int, expected: int) -> Refusal:
 
 def is_restored(state: StoreState, at_least: int, guarded: bool) -> bool:
     """Whether the bound is live at ``at_least`` or higher, and guarded where that is wanted."""
-    return (state.guarded if guarded else state.state == ACTIVE) and state.bound >= at_least
+    live = state.guarded if guarded else state.state == ACTIVE
+    return live and state.bound is not None and state.bound >= at_least
 
 
 def require_openable(state: StoreState) -> None:
@@ -69,3 +71,42 @@ def next_bound(state: StoreState, at_least: int, record: Record | None) -> int:
     if problem:
         raise Refusal("bound-out-of-range", problem)
     return number
+
+
+def require_proofs(store: Store, params: dict, above: int | None) -> Guard | None:
+    """Refuse unless ``params`` (arguments.PROOFS) prove all nodes offline, and TimeLock above ``above``.
+
+    ``above`` is None if no proof of TimeLock is required. ``accept_unproven`` waives missing proofs, but given proofs
+    are still checked. Returns the lock under which the proofs were taken, or None without proofs.
+    """
+    waived = bool(params["accept_unproven"])
+    timelock, offline = params["timelock_proof"], params["offline_proofs"]
+    guard = guard_of(([timelock] if timelock else []) + offline)
+    identity = store.identity()
+    if timelock or (above is not None and not waived):
+        require_timelock(timelock, identity, -1 if above is None else above, params["max_proof_age"])
+    require_offline(params["nodes"], offline, identity, params["max_proof_age"], waived)
+    return guard
+
+
+def describe(state: StoreState) -> dict:
+    """A state as a module returns it."""
+    return {"state": state.state, "bound": state.bound, "backup": state.backup, "guarded": state.guarded}
+
+
+def change_result(change: Change, params: dict) -> dict:
+    """What an effect did, as a module returns it."""
+    return {
+        "changed": change.changed,
+        "before": describe(change.before),
+        **describe(change.after),
+        "diff": {"before": describe(change.before), "after": describe(change.after)},
+        "accepted_unproven": params["accept_unproven"],
+    }
+
+
+def require_in_time(elapsed: float, limit: float) -> None:
+    """Raise Refusal window-too-long if a service has been down for more than ``limit`` seconds; 0 is no limit."""
+    if limit and elapsed > limit:
+        found = f"The service has been down for {elapsed:.1f} s, and may be for {limit:.1f} s."
+        raise Refusal("window-too-long", found)

@@ -2,11 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The options that the node modules share."""
+"""What the node modules share: their options, and how they return a result or a refusal."""
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.epoch import Run
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
 
 def node_arguments() -> dict:
@@ -50,3 +55,16 @@ def run_of(parameters: dict) -> Run:
     """The run that acts."""
     named = {"playbook": parameters["playbook"]} if "playbook" in parameters else {}
     return Run(parameters["service_name"], parameters["epoch"], parameters["run_id"], parameters["operator"], **named)
+
+
+def run_module(module: AnsibleModule, work: Callable[[dict], None]) -> None:
+    """End the module with what ``work`` leaves in its result, also when it refuses: what was done before is then
+    told too."""
+    result = {"changed": False}
+    try:
+        work(result)
+    except Refusal as refusal:
+        module.fail_json(**{**refusal.result(), **result})
+    except OSError as error:
+        module.fail_json(**{**disk.not_writable(str(error.filename), error).result(), **result})
+    module.exit_json(**result)

@@ -13,7 +13,10 @@ import re
 import socket
 import ssl
 import time
+from collections.abc import Callable
 from dataclasses import dataclass
+from email.message import Message
+from typing import Any
 
 from ..bound import MAX_LONG
 from ..refusal import Refusal
@@ -49,7 +52,7 @@ class Request:
     method: str
     path: str
     success: int
-    parse: object
+    parse: Callable[[str], object]
     bearer: bool = False
 
 
@@ -112,7 +115,7 @@ def parse_names(text: str) -> list[str]:
     return names
 
 
-def _json(text):
+def _json(text: str | bytes) -> Any:
     """The parsed JSON. Raises ValueError if it is invalid or nested too deeply."""
     try:
         return json.loads(text)
@@ -147,7 +150,7 @@ def tls_context(
     return context
 
 
-class Wire:
+class Transport:
     """Sends requests, each over a connection of its own.
 
     Proxies, .netrc and certificate bundles of the environment are ignored: AtlasDB's nodes reach TimeLock
@@ -180,7 +183,8 @@ class Wire:
             return Answer(server, NOT_TIMELOCK, f"does not speak HTTP ({type(error).__name__})")
         return _judge(server, request, status, headers, body)
 
-    def _exchange(self, server: Server, request: Request, limit: Deadline):
+    def _exchange(self, server: Server, request: Request, limit: Deadline) -> tuple[int, Message, bytes]:
+        connection: http.client.HTTPConnection
         connect_seconds = min(_CONNECT_SECONDS, limit.left())
         if server.scheme == "https":
             connection = http.client.HTTPSConnection(
@@ -192,7 +196,8 @@ class Wire:
             # The certificate is checked against the server's own name, even if the connection is forwarded.
             connected = socket.create_connection(taken().end_of(server.host, server.port), connect_seconds)
             if server.scheme == "https":
-                connected = self._context.wrap_socket(connected, server_hostname=server.host)
+                context = self._context or ssl.create_default_context()
+                connected = context.wrap_socket(connected, server_hostname=server.host)
             connection.sock = connected
             connected.settimeout(max(limit.left(), 0.001))
             headers = {"User-Agent": USER_AGENT, "Accept": "*/*"}
@@ -220,7 +225,7 @@ def _ends_by_closing(response: http.client.HTTPResponse) -> bool:
     return response.length is None and not response.chunked
 
 
-def _judge(server: Server, request: Request, status: int, headers, body: bytes) -> Answer:
+def _judge(server: Server, request: Request, status: int, headers: Message, body: bytes) -> Answer:
     if status == request.success:
         try:
             value = request.parse(body.decode("utf-8").strip())
@@ -251,13 +256,13 @@ def _judge_redirect(server: Server, request: Request, location: str) -> Answer:
     return Answer(server, REDIRECTED, f"pointed to {target.url}", target=target, status=308)
 
 
-def _body_words(error: ValueError, headers) -> str:
+def _body_words(error: ValueError, headers: Message) -> str:
     words = "no UTF-8" if isinstance(error, UnicodeDecodeError) else None
     words = words or ("no JSON" if isinstance(error, json.JSONDecodeError) else str(error))
     return f"{words}, {_type(headers)}"
 
 
-def _type(headers) -> str:
+def _type(headers: Message) -> str:
     if "Content-Type" not in headers:
         return "without a content type"
     found = headers.get_content_type()
