@@ -2,8 +2,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Moves the services of the inventory to TimeLock, wave by wave. Run it again after whatever went wrong: it goes on from
-# where the last run was, and changes nothing where all is done.
+# Moves the inventory's services to TimeLock, wave by wave. Run it again after any failure: it resumes the last run, and
+# changes nothing if all is done.
 - name: Plan
   ansible.builtin.import_playbook: plan.yml
   vars:
@@ -13,7 +13,7 @@
   hosts: "{{ (hostvars | default({})).get('localhost', {}).get('timelock_order', ['atlasdb_services']) }}"
   serial: "{{ hostvars['localhost'].timelock_sizes | default([1]) if hostvars is defined else [1] }}"
   gather_facts: false
-  # Whatever ansible.cfg says: a service that is down is neither left alone because of an error, nor run ahead of.
+  # These override ansible.cfg, so that no error abandons a service that is down, and no host runs ahead.
   strategy: ansible.builtin.linear
   any_errors_fatal: false
   timeout: 0

@@ -2,11 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Look, and touch nothing: what would be done with every service, or why not.
+# Shows what would be done with each service, or why it is refused. Changes nothing.
 - name: (Plan) Look at every node
   hosts: atlasdb_services
   gather_facts: false
-  # Whatever ansible.cfg says.
+  # These override ansible.cfg.
   strategy: ansible.builtin.linear
   any_errors_fatal: false
   timeout: 0
@@ -22,8 +22,8 @@
         tasks_from: look.yml
         rolespec_validate: false
 
-# With localhost, so that an inventory without services is refused and not skipped; a play on localhost alone vanishes
-# under --limit.
+# The play includes localhost, so that an inventory without services is refused and not skipped. A play on localhost
+# alone would vanish under --limit.
 - name: (Plan) Plan all services
   hosts: atlasdb_services:localhost
   gather_facts: false

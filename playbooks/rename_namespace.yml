@@ -14,7 +14,7 @@
   hosts: "{{ (hostvars | default({})).get('localhost', {}).get('timelock_order', ['atlasdb_services']) }}"
   serial: "{{ hostvars['localhost'].timelock_sizes | default([1]) if hostvars is defined else [1] }}"
   gather_facts: false
-  # Whatever ansible.cfg says: a service that is down is neither left alone because of an error, nor run ahead of.
+  # These override ansible.cfg, so that no error abandons a service that is down, and no host runs ahead.
   strategy: ansible.builtin.linear
   any_errors_fatal: false
   timeout: 0

@@ -2,8 +2,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Repairs migrations that somebody did by hand, half or whole, and brings their services to TimeLock with the care of
-# migrate.yml. Services of which there is nothing to repair are left alone. Run it again after whatever went wrong.
+# Repairs partial or complete manual migrations, and moves their services to TimeLock with the safeguards of
+# migrate.yml. Services that need no repair are left alone. Run it again after any failure.
 - name: Plan
   ansible.builtin.import_playbook: plan.yml
   vars:
@@ -14,7 +14,7 @@
   hosts: "{{ (hostvars | default({})).get('localhost', {}).get('timelock_order', ['atlasdb_services']) }}"
   serial: "{{ hostvars['localhost'].timelock_sizes | default([1]) if hostvars is defined else [1] }}"
   gather_facts: false
-  # Whatever ansible.cfg says: a service that is down is neither left alone because of an error, nor run ahead of.
+  # These override ansible.cfg, so that no error abandons a service that is down, and no host runs ahead.
   strategy: ansible.builtin.linear
   any_errors_fatal: false
   timeout: 0

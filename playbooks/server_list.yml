@@ -13,7 +13,7 @@
   hosts: atlasdb_services
   serial: 1
   gather_facts: false
-  # Whatever ansible.cfg says: after a node that does not serve again no other one is stopped.
+  # These override ansible.cfg, so that no further node is stopped after one fails to serve again.
   strategy: ansible.builtin.linear
   any_errors_fatal: true
   timeout: 0

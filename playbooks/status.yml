@@ -2,11 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Where is every service now? Reads, and touches nothing.
+# Shows the current state of every service. Changes nothing.
 - name: (Status) Look at every node
   hosts: atlasdb_services
   gather_facts: false
-  # Whatever ansible.cfg says.
+  # These override ansible.cfg.
   strategy: ansible.builtin.linear
   any_errors_fatal: false
   timeout: 0

@@ -7,7 +7,7 @@
 - name: (1/6) Look at every server
   hosts: timelock_servers
   gather_facts: false
-  # Whatever ansible.cfg says: no server runs ahead of the others, or goes on without one that has failed.
+  # These override ansible.cfg, so that no server runs ahead of the others, or continues after one has failed.
   strategy: ansible.builtin.linear
   any_errors_fatal: true
   timeout: 0
@@ -21,7 +21,7 @@
         name: atlasdb.timelock.timelock_server
         tasks_from: look.yml
 
-# With localhost, so that an inventory without servers is refused and not skipped.
+# The play includes localhost, so that an inventory without servers is refused and not skipped.
 - name: (2/6) Weigh them together
   hosts: timelock_servers:localhost
   gather_facts: false

@@ -64,7 +64,7 @@ class ActionModule(Journalled, Rendering, NodeAction):
         staged = self.on_node("node_stage", arguments, task_vars)
         if went_wrong(staged):
             return staged
-        # A quarter of a second each, of which the service would be down.
+        # Packing takes a quarter of a second per module, which would otherwise add to the outage.
         self.pack(("node_offline", "node_online"), task_vars)
         return {
             "changed": staged["changed"],

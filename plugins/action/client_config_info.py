@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Read a node's client configuration: one module on the node, and the reading here."""
+"""Read a node's client configuration: one module fetches it, and the controller parses it."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def _absolute_files(timelock: dict | None) -> list:
 
 
 def _require_known_options(timelock: object) -> None:
-    """Refuse what an inventory has misspelt, which the check of arguments would not call by its name."""
+    """Refuse misspelt SSL options, which argument validation would not report under the inventory's name."""
     given = timelock.get("ssl") if isinstance(timelock, dict) else None
     known = TIMELOCK_BLOCK["options"]["ssl"]["options"]
     names = f"It may have {', '.join(known)}."
@@ -46,7 +46,7 @@ def _require_known_options(timelock: object) -> None:
 
 
 def _require_login(new_login: object) -> None:
-    """The same of the login of the fence; what it says is nobody's business."""
+    """Refuse a fence login with the wrong keys, without showing its values."""
     if new_login is not None and not (isinstance(new_login, dict) and {*new_login} == {"username", "password"}):
         found = "atlasdb_kvs_new_login has to have username and password, and nothing else."
         raise Refusal("fence-login", found)

@@ -47,7 +47,7 @@ class ActionModule(JournalledLook, OperationAction):
     operation = fleet_plan
 
     def perform(self, task_vars: dict) -> dict:
-        """The plan, refused where somebody has set what a run finds out, or has misspelt an option for this run."""
+        """The plan, refused if an internal variable is set or an option for this run is misspelt."""
         try:
             refuse_options(task_vars, self._value_of, OF_THE_PLAN)
             if isinstance(kept := self._task.args.get("kept"), str):
@@ -59,7 +59,7 @@ class ActionModule(JournalledLook, OperationAction):
         result = super().perform(task_vars)
         if "services" not in result:
             return result
-        # The play's own variables are the playbook's, which gives a role some of its own.
+        # Play variables are exempt: the playbook sets some of a role's internal variables there.
         left = unknown([place for place in given if place.where not in (EXTRA, OF_THE_PLAY)])
         refusals = refuse_misspelt(near), refuse_internal(self._loader), refuse_left_in_the_inventory(left)
         job = self._value_of(task_vars[JOB]) if JOB in task_vars else None
@@ -69,7 +69,7 @@ class ActionModule(JournalledLook, OperationAction):
         return {**result, "table": [*result["table"], *warnings_of(near), *version_warnings(given)]}
 
     def _look_at_inventory(self, task_vars: dict) -> list[Place]:
-        """Add to the nodes the services that the inventory calls them nodes of; the places that give them variables.
+        """Add to each node the services that it is assigned to. Return the places that set the nodes' variables.
 
         This is done for the whole fleet only: when a service is planned again at its turn, none of it has changed.
         """
@@ -86,8 +86,10 @@ class ActionModule(JournalledLook, OperationAction):
         return self._templar.template(value)
 
     def _on_the_delegate(self, task_vars: dict) -> dict:
-        """The plan, refused where it was made on another machine: an effect there would find that the proofs of the
-        nodes are too old, or from another boot, with the services down."""
+        """The plan, refused if it was made on another machine.
+
+        An effect there would reject the nodes' proofs as too old or from another boot, with the services already down.
+        """
         result = super()._on_the_delegate(task_vars)
         if "services" not in result or (result.get("boot_id") and result["boot_id"] == boot_id()):
             return result
@@ -97,7 +99,7 @@ class ActionModule(JournalledLook, OperationAction):
 
 
 def _refused(result: dict, refusal: Refusal) -> dict:
-    """A plan that is refused for the whole fleet, besides what speaks against it already."""
+    """The plan with a fleet-wide refusal added to its other refusals."""
     refused = refusal.result()
     reasons, refusals = [refused["msg"], *result["reasons"]], [refused, *result["refusals"]]
     return {**result, "refused": True, "reasons": reasons, "refusals": refusals}

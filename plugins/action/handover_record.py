@@ -26,7 +26,7 @@ class ActionModule(Journalled, OperationAction):
     operation = handover_record
 
     def perform(self, task_vars: dict) -> dict:
-        """Add who holds the lock; and take it over from a run of this machine and user that is gone."""
+        """Add the lock's holder to the arguments. Take the lock over from a dead run of this machine and user."""
         arguments = self._task.args
         if not arguments.get("holder"):
             try:
@@ -42,7 +42,7 @@ class ActionModule(Journalled, OperationAction):
         return result
 
     def _with_journal(self, arguments: dict, task_vars: dict) -> dict:
-        """What is noted has the run's journal in short, for whoever has the store and not this machine."""
+        """Add a summary of the journal to the record, for readers who can reach the store but not this machine."""
         path, who = self._journal(task_vars)
         if path is None or not arguments.get("changes"):
             return arguments

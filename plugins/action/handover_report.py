@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Write the report of a run, on the controller wherever the task points: as JSON, and as a page."""
+"""Write a run's report as JSON and as a page, always on the controller."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ class ActionModule(ActionBase):
         try:
             if own:
                 told = summary(report_now(params) if self._task.check_mode else write_report(params))
-                # An automation controller keeps these with the job, where this machine's files go with it.
+                # An automation controller keeps these stats, while this machine's files vanish when the job ends.
                 data = {"timelock_run": with_earlier(told, (task_vars or {}).get("timelock_run"))}
                 kept = {"data": data, "per_host": False, "aggregate": False}
                 result.update(summary=told, ansible_stats=kept)

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A step of the handover, by the actions of the modules that it consists of."""
+"""Run a step of the handover by calling the actions of its modules."""
 
 from __future__ import annotations
 
@@ -58,14 +58,14 @@ class ActionModule(ActionBase):
             step.take(do, given, seen)
         except _Failed as failed:
             result.update(failed.result)
-        # What was seen before a failure decides where the service goes.
+        # Observations from before a failure are returned too: they decide what happens to the service.
         return {**seen, **result, "changed": any(changed), **({"diff": diffs} if diffs else {})}
 
     def _run_action(self, module: str, arguments: dict, task_vars: dict) -> dict:
-        """The result of a module's own action, as a task of its own with these arguments would have it.
+        """Run a module's action as if it were a separate task with these arguments.
 
-        An error, such as a driver's, is one of which nobody knows what it came after. It fails the step like a refusal,
-        with what was seen before.
+        An exception, such as a driver's, leaves the outcome unknown. It fails the step like a refusal, and the step's
+        earlier observations are kept.
         """
         task = self._task.copy(exclude_tasks=True)
         task.action = f"{COLLECTION}.{module}"

@@ -4,8 +4,8 @@
 
 """Take a service through its steps in a play of its own, while others go through theirs.
 
-Ansible forks a worker for each host of a task, and here that worker runs the play. It has what the run was started
-with, passwords too, and all that the run has found out.
+Ansible forks a worker for each host of a task, and that worker runs the play. It inherits the run's options, passwords
+and results.
 """
 
 from __future__ import annotations
@@ -30,14 +30,14 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.preload import pr
 preload(["action.handover_step"])
 
 _AS_AROUND = ("gather_facts", "strategy", "any_errors_fatal", "timeout", "debugger", "tags")
-"""What the play of a service has from the play in which it is begun, besides the variables."""
+"""The keywords that a service's play inherits from the outer play, besides the variables."""
 
 _FAILED = mmap.mmap(-1, 1 << 16)
 """A byte for each service, by its number in the plan: 1 where it has failed. All workers share it, since Ansible loads
 an action before it forks them."""
 
 _NOTED_IN = "timelock_failed_"
-"""How the variable begins in which the role notes that a service has failed."""
+"""The prefix of the variable in which the role notes that a service has failed."""
 
 _LOOK_SECONDS = 0.2
 
@@ -57,8 +57,10 @@ class ActionModule(ActionBase):
         return {**result, **self._go(params["plan"], (task_vars or {})["hostvars"])}
 
     def _go(self, plan: dict, facts: Mapping) -> dict:
-        """What came of the service. A failure here would end the whole run without a verdict, and so is told as one of
-        the service alone."""
+        """Run the service's play, and return its result.
+
+        An exception is reported as a failure of this service alone. Otherwise it would end the run without a verdict.
+        """
         changed, failure = False, {}
         try:
             changed = self._play(plan)
@@ -71,7 +73,7 @@ class ActionModule(ActionBase):
         return {"changed": changed, "voice": voice}
 
     def _play(self, plan: dict) -> bool:
-        """Whether anything has changed."""
+        """Run the play, and return whether anything changed."""
         around = self._task.get_play()
         manager = around.get_variable_manager()
         inventory = manager._inventory
@@ -108,7 +110,7 @@ class _Queue(TaskQueueManager):
 
 
 def _end_with(run: int) -> None:
-    """End this process soon after that of the whole run, as it would have ended with it."""
+    """Exit this process soon after the run's process ends, as if they were one."""
     while os.getppid() == run:
         time.sleep(_LOOK_SECONDS)
     os._exit(1)

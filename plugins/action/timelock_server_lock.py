@@ -17,7 +17,7 @@ class ActionModule(NodeAction):
     argument_spec = ARGUMENT_SPEC
 
     def act(self, params: dict, task_vars: dict) -> dict:
-        """Add who has the run; and take the lock over from a run of this machine and user that is gone."""
+        """Add the lock's holder to the arguments. Take the lock over from a dead run of this machine and user."""
         arguments = {**params, "holder": params["holder"] or holder_of_worker(params["run_id"])}
         result = self.on_node("timelock_server_lock", arguments, task_vars)
         if result.get("code") == "operator-locked" and holder_gone(result["holder"]):

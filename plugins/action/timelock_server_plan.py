@@ -22,6 +22,6 @@ class ActionModule(OperationAction):
     needs_the_delegate = False
 
     def perform(self, task_vars: dict) -> dict:
-        """The plan, unless somebody has set what a run finds out."""
+        """The plan, or a refusal if an internal variable is set."""
         internal = refuse_internal(self._loader)
         return internal.result() if internal else super().perform(task_vars)

@@ -43,14 +43,16 @@ REDRAW_SECONDS = 0.5
 COLOURS = re.compile(r"\x1b\[[\d;]*m")
 BEGAN = time.monotonic()
 TERMINAL = sys.stdout.isatty()
-"""When the run began, and whether it is printed in a terminal. A service that has a play of its own has it in a fork of
-the run's process, which prints through that one."""
+"""When the run began, and whether it prints to a terminal.
+
+A service's own play runs in a fork, which prints through the run's process.
+"""
 
 DIFF_COLOURS = {"+": C.COLOR_DIFF_ADD, "-": C.COLOR_DIFF_REMOVE, "@": C.COLOR_DIFF_LINES}
 
 
 class CallbackModule(CallbackBase):
-    """Hands on to Progress what happens, and prints what it says."""
+    """Passes events to Progress, and prints the lines that it returns."""
 
     CALLBACK_VERSION = 2.0
     CALLBACK_TYPE = "stdout"
@@ -78,7 +80,7 @@ class CallbackModule(CallbackBase):
             self._display.display(self._stamped(text), color=color)
 
     def _say_of(self, result, what: str, color: str) -> None:
-        # What is done once is done for all hosts, and the one that Ansible names has no part in it.
+        # A run_once task applies to all hosts, so the host that Ansible names is irrelevant.
         where = "" if result.task.run_once else f"{result.host.get_name()}: "
         items = [item for item in result.result.get("results") or [] if isinstance(item, dict)]
         failed = [item for item in items if item.get("failed") or item.get("unreachable")]
@@ -94,7 +96,7 @@ class CallbackModule(CallbackBase):
 
     @staticmethod
     def _write(text: str) -> None:
-        """Past Python's own buffer: a worker that is forked meanwhile would inherit its lock."""
+        """Write without Python's buffer, whose lock a worker forked meanwhile would inherit."""
         with suppress(OSError):
             os.write(sys.__stdout__.fileno(), text.encode())
 
@@ -103,7 +105,7 @@ class CallbackModule(CallbackBase):
             time.sleep(REDRAW_SECONDS)
             if TERMINAL:
                 self._redraw()
-            # Of a wait that is shorter nothing is said in a file, and of a longer one whenever it has doubled.
+            # In a file, a wait is reported after LONG_SECONDS, and again each time it has doubled.
             elif (waiting := self._progress.waiting()) and waiting[1] >= max(LONG_SECONDS, 2 * self._spoken):
                 self._spoken = waiting[1]
                 with self._writing:
@@ -112,12 +114,12 @@ class CallbackModule(CallbackBase):
     def _redraw(self) -> None:
         columns = shutil.get_terminal_size().columns - len(self._stamped("")) - 1
         with self._writing:
-            # Asked for here: what was said meanwhile would have an older wait below it.
+            # The wait is read under the lock. Otherwise a stale wait could appear below a newer line.
             waiting = self._progress.waiting(columns)
             self._draw(self._stamped(waiting[0]) if waiting else "")
 
     def _draw(self, text: str) -> None:
-        """In place of what was drawn before. Whatever else is in the line is another's, such as a question of ssh."""
+        """Replace the text drawn before. Other output on the line, such as an ssh prompt, is left alone."""
         self._write((ERASE_LINE if self._drawn else "") + text)
         self._drawn = bool(text)
 
@@ -138,7 +140,7 @@ class CallbackModule(CallbackBase):
         step = variables.get("timelock_step")
         # Most steps are named by the variable of a loop.
         step = variables["timelock_at"] if step == "{{ timelock_at }}" else step
-        # As the role calls it: (1/9) Prepare. What puts a service back stands under the step that failed.
+        # The title is the role's, such as (1/9) Prepare. Tasks that put a service back appear under the failed step.
         called = self._titles.get(step) or variables.get("timelock_title", "")
         title = re.sub(r"^\((.*?)\)", r"\1", called)
         for line in self._progress.task(step, title or step, task):
@@ -152,7 +154,7 @@ class CallbackModule(CallbackBase):
             try:
                 return float(templar.resolve_variable_expression(variable))
             except AnsibleError:
-                return None  # the role of TimeLock's servers has none of them
+                return None  # the role timelock_server has none of these variables
 
         self._progress.begins(host.get_name(), value)
 
@@ -160,7 +162,7 @@ class CallbackModule(CallbackBase):
         self._progress.ends(result.host.get_name(), skipped=False)
         self._warn(result)
         action = (result.task.resolved_action or result.task.action).rpartition(".")[2]
-        # Which the role keeps before the first step.
+        # The role sets this fact before the first step.
         steps = (result.result.get("ansible_facts") or {}).get("timelock_steps")
         if steps:
             self._titles = {**steps["titles"], PUT_BACK: SHORT[PUT_BACK]}
@@ -171,7 +173,7 @@ class CallbackModule(CallbackBase):
                 self._debug(told)
 
     def _debug(self, told):
-        """What a debug task says, or, of a variable, its name and value."""
+        """Print a debug task's message, or its variable's name and value."""
         if told.get("skipped"):
             return
         if "msg" in told:
@@ -187,7 +189,7 @@ class CallbackModule(CallbackBase):
         if not (result.result.get("changed") and result.result.get("diff")):
             return
         self._say(f"   {result.host.get_name()}: {result.task.name}:")
-        # Without Ansible's colours: what does not print, such as in a file's text, is shown by its number.
+        # Ansible's colours are stripped, since unprintable characters, such as those in a file, are shown as codes.
         for line in COLOURS.sub("", self._get_diff(result.result["diff"])).rstrip().splitlines():
             self._say(f"   {line}", DIFF_COLOURS.get(line[:1]))
 
@@ -214,7 +216,7 @@ class CallbackModule(CallbackBase):
 
 
 def _reason(told: dict) -> list:
-    """Why something failed, as lines: its message, and what a command said. Of what is hidden, that it is."""
+    """The reason for a failure, as lines: the message and a command's output, or a notice that they are hidden."""
     said = [told.get("msg") or told.get("censored") or "no reason given"]
     said += [told[key] for key in ("stderr", "module_stderr", "stdout", "module_stdout") if told.get(key)][:1]
     return [line for text in said for line in str(text).splitlines()]

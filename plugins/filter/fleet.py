@@ -88,7 +88,7 @@ _HOST_AND_PORT = re.compile(r"(\[[0-9A-Fa-f:.]+\]|[\w.-]+):[0-9]+(/|\Z)")
 
 
 def _base_url(said, protocol):
-    """A host without its protocol is clear by its port; without both it may be meant to have any."""
+    """Add ``protocol`` to a bare host with a port. A host without either is ambiguous, and gets none."""
     scheme, found, rest = said.strip().rstrip("/").partition("://")
     if found:
         return f"{scheme.lower()}://{rest}"
@@ -105,11 +105,10 @@ def endpoints(urls):
 
 
 def beside_inventory(name, folder, sources, read_again=False):
-    """The path of a folder for what runs write, beside the inventory, which lies in ``folder``.
+    """The path of an output folder beside the inventory, which is in ``folder``.
 
-    Where ``folder`` itself is an inventory, or may be one, its name begins with a dot: Ansible takes every other file
-    there for an inventory, and may not start where one is none. What is ``read_again`` stays where an earlier run has
-    made it.
+    If ``folder`` is or may be an inventory itself, the name gets a leading dot: Ansible parses every other file there
+    as inventory, and may fail to start. With ``read_again``, a folder from an earlier run keeps its path.
     """
     plain = os.path.join(folder, name)
     if read_again and os.path.isdir(plain):
@@ -119,7 +118,7 @@ def beside_inventory(name, folder, sources, read_again=False):
 
 
 def _may_be_inventory(folder):
-    """Whether there is nothing but files beside variables of groups or hosts, as in inventories/production/."""
+    """Whether ``folder`` has only files besides group_vars or host_vars, as inventories/production/ does."""
     if not os.path.isdir(folder) or os.path.exists(os.path.join(folder, "ansible.cfg")):
         return False
     folders = {entry.name for entry in os.scandir(folder) if entry.is_dir() and not entry.name.startswith(".")}
@@ -127,7 +126,7 @@ def _may_be_inventory(folder):
 
 
 def fleet_nodes(hosts, hostvars):
-    """What the inventory and the look at it say of each node, as fleet_plan takes it."""
+    """Each node's inventory settings and look, as input for fleet_plan."""
     nodes = []
     for host in hosts:
         variables = _Readable(hostvars[host])
@@ -161,8 +160,10 @@ def fleet_nodes(hosts, hostvars):
 
 
 def _read(variables, name):
-    """What a variable of a host says. Raises KeyError where it has none, and AnsibleFilterError where Ansible cannot
-    read it: within a template that is a value which is undefined, and no error before it is used."""
+    """The value of a host variable. Raises KeyError if it is unset, and AnsibleFilterError if it is unreadable.
+
+    Inside a template, an unreadable variable is an undefined value that raises only when used.
+    """
     try:
         value = variables[name]
         if isinstance(value, Undefined):
@@ -173,8 +174,10 @@ def _read(variables, name):
 
 
 class _Readable(Mapping):
-    """The variables of a host but those that cannot be read, such as a template of what nobody has defined. One such
-    host is no reason to have no plan: the look at it has failed."""
+    """A host's variables without the unreadable ones, such as a template that uses an undefined variable.
+
+    Such a host must not prevent the plan: its look has already failed.
+    """
 
     def __init__(self, variables):
         self._variables = variables
@@ -193,7 +196,7 @@ class _Readable(Mapping):
 
 
 def _look(variables, given):
-    """The look at the node; if Ansible could not even begin it for one of its options, that is named."""
+    """The look at the node. If a bad option kept Ansible from starting the look, the result names that option."""
     look = variables.get("atlasdb_look") or {}
     if not look.get("failed") or look.get("code"):
         return look
@@ -210,13 +213,13 @@ _SET_IT = "Set it for the service's group; variables in a file that Ansible does
 
 
 def _service(variables):
-    """The name of the service; a number or a date, which YAML makes of some that nobody has quoted, is none."""
+    """The service's name; empty if YAML has read an unquoted name as a number or a date."""
     name = variables.get("atlasdb_service_name")
     return name if isinstance(name, str) else ""
 
 
 def _of_manager(variables):
-    """What the service manager uses besides the unit. Others do not read it, whatever the inventory says of them."""
+    """The settings that the service manager uses besides the unit. Unused ones are empty, even if they are set."""
     manager = variables.get("atlasdb_service_manager") or "systemd"
     return {
         "pid_file": _text(variables, "atlasdb_pid_file") if manager != "systemd" else "",
@@ -225,18 +228,18 @@ def _of_manager(variables):
 
 
 def _text(variables, name):
-    """What a variable says as text, as the number 42 does; a list says none, and the look at the node refuses it."""
+    """A variable as text, even a number such as 42. A list gives no text, and the look at the node refuses it."""
     value = variables.get(name)
     return "" if value is None or isinstance(value, (bool, list, Mapping)) else str(value)
 
 
 def _said(variables, name):
-    """Whether a variable says yes. Text counts by what it says: given with -e name=false it is text."""
+    """A variable as a boolean. Strings are parsed, since -e name=false gives a string."""
     return boolean(variables.get(name) or False, strict=False)
 
 
 def _new_login(variables):
-    """The login of the fence; what is no login is refused by the look at the node."""
+    """The fence's login; empty if it is malformed, which the look at the node refuses."""
     given = variables.get("atlasdb_kvs_new_login")
     return given if isinstance(given, Mapping) and {*given} == {"username", "password"} else {}
 
@@ -260,7 +263,7 @@ def fleet_stores(hosts, hostvars):
 
 
 def host_looks(results, hostvars):
-    """Looks at the sockets of hosts, from what tasks with a loop over their names have registered."""
+    """The looks at hosts' sockets, from the registered results of tasks that loop over host names."""
     items = [item for registered in results for item in registered.get("results") or []]
     return [_host_look(item, hostvars[item["item"]]) for item in items]
 
@@ -279,7 +282,7 @@ def known_so_far(settings: Mapping, hostvars: Mapping) -> dict:
 
 
 def node_results(settings: Mapping, hostvars: Mapping) -> dict:
-    """What came of the tasks on each node of a service, and of their looks at the hosts of its store."""
+    """The task results of each node of a service, and the nodes' looks at the hosts of its store."""
     nodes = [hostvars[node] for node in settings["nodes"]]
     looks = [node.get("timelock_host_looks", {}) for node in nodes] if settings["view"]["kind"] == HOSTS else []
     return {**step_arguments.node_results(settings, nodes), "host_looks": host_looks(looks, hostvars)}
@@ -294,7 +297,7 @@ def service_waves(services, per_wave, side_by_side=1, forks=None):
 
 
 def expected_times(services: dict, batches: dict, folder: str, hostvars: Mapping) -> dict:
-    """How long it will take, by the reports in a folder and the restarts that the inventory names."""
+    """The expected durations, from the reports in ``folder`` and the restart times in the inventory."""
     restarts = {
         name: float(hostvars[plan["coordinator"]].get("atlasdb_restart_seconds", 0))
         for name, plan in services.items()
@@ -304,9 +307,9 @@ def expected_times(services: dict, batches: dict, folder: str, hostvars: Mapping
 
 
 def failed_services(facts, services, lost):
-    """The names of the facts of localhost that stand for a service that this run has tried and not migrated.
+    """The names of localhost's facts that mark the services that this run tried and failed to migrate.
 
-    Of one whose coordinator is ``lost``, which Ansible has dropped from the play, nobody may be left to set it.
+    A service also counts if its coordinator is ``lost`` (dropped from the play): no host may be left to set its fact.
     """
     failed = {name for name in facts if name.startswith("timelock_failed_")}
     if lost:
@@ -318,7 +321,7 @@ def run_verdict(plan, hostvars, journal_path, check_mode):
     """How the run ended for each service."""
     voices = {name: _voice(service, hostvars) for name, service in plan["services"].items()}
     lines = []
-    # Without its journal a run has ended as it has, and nobody knows when.
+    # Without the journal, the verdict is the same but has no times.
     with contextlib.suppress(OSError):
         lines = journal.read(journal_path)
     own = journal.by_service(lines)
@@ -327,7 +330,7 @@ def run_verdict(plan, hostvars, journal_path, check_mode):
 
 
 def _voice(service, hostvars):
-    """What is recorded of the end of a service, by the play that it had of its own, or in the run's."""
+    """The recorded outcome of a service, from its own play if it had one, else from the run's play."""
     played = hostvars[service["coordinator"]].get("timelock_played")
     return verdict.voice_of(service, hostvars) if played is None else played.get("voice", {})
 
@@ -348,7 +351,7 @@ def server_configuration(cluster, member, is_new, keystore_password):
         wanted = configuration.configuration(cluster, member, bool(is_new), str(keystore_password))
     except Refusal as refusal:
         raise AnsibleFilterError(str(refusal)) from refusal
-    # Ansible's own dumper: the strings of its variables are no plain ones.
+    # Ansible's dumper is needed, since its variables are not plain strings.
     text = yaml.dump(wanted, Dumper=AnsibleDumper, sort_keys=False)
     if yaml.safe_load(text) != wanted:
         raise AnsibleFilterError("The configuration does not read back as it was written.")

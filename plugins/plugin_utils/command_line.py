@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What to type for another playbook of the collection, in the way in which this one was called."""
+"""Build the command line for another playbook of the collection, with the options of the current call."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ _ACCESS = {
     "vault_password_files": ("--vault-password-file", None),
     "vault_ids": ("--vault-id", None),
 }
-"""The options that let a run into hosts and vaults, each with the setting that is its default. None holds a secret."""
+"""The options for access to hosts and vaults, each with the setting for its default. No option holds a secret."""
 
 
 def command_for(do: str) -> str | None:
@@ -47,7 +47,7 @@ def to_type(playbook: str, purpose: str) -> list[str]:
 
 
 def typed(do: str, called: Mapping[str, Any]) -> str | None:
-    """The same for a run that was ``called`` with these options of ansible-playbook.
+    """Like ``command_for``, for a run that was ``called`` with these options of ansible-playbook.
 
     Inventory, limit, login, vaults and files of variables are those of that call. Values that were typed with ``-e``
     are left out, as they may be secret.
@@ -67,7 +67,7 @@ def typed(do: str, called: Mapping[str, Any]) -> str | None:
 
 
 def command_on(host: str, command: str) -> str:
-    """What to type to run ``command`` on a ``host`` of the inventory. ``command`` must have no double quotes."""
+    """The command line that runs ``command`` on an inventory ``host``. ``command`` must have no double quotes."""
     called = context.CLIARGS
     words = ["ansible", *_inventories(called), *_access(called), host, "-m", "ansible.builtin.raw", "-a"]
     return f'{shlex.join(words)} "{command}"'
@@ -90,7 +90,7 @@ def _access(called: Mapping[str, Any]) -> list[str]:
 
 
 def _as_configured() -> list[str]:
-    """The inventories that Ansible takes where none is typed."""
+    """Ansible's default inventories."""
     return [str(path) for path in constants.DEFAULT_HOST_LIST or ()]
 
 
@@ -103,7 +103,7 @@ def _short(path: str) -> str:
 
 
 def _playbook(name: str, called: Iterable[str]) -> str:
-    """The playbook ``name`` beside the collection's playbook that was called, or else by the collection's name."""
+    """The path of playbook ``name`` beside the collection's playbook that was called, else its fully qualified name."""
     for playbook in called:
         beside = os.path.join(os.path.dirname(playbook), f"{name}.yml")
         if (COLLECTION / "playbooks" / os.path.basename(playbook)).is_file() and os.path.isfile(beside):

@@ -2,8 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Variables that are the roles' own, and that nobody may set: Ansible gives an extra variable (-e) precedence over what
-a role works out, or has just found out.
+"""The roles' internal variables, which users must not set.
+
+An extra variable (-e) takes precedence over any value that a role computes or registers.
 """
 
 from __future__ import annotations
@@ -21,17 +22,17 @@ PREFIXES = ("atlasdb_", "timelock_")
 
 
 def refuse_internal(loader) -> Refusal | None:
-    """The Refusal of extra variables that would stand in place of what a role finds out; ``loader`` is Ansible's."""
+    """The Refusal for extra variables that would override internal ones; ``loader`` is Ansible's."""
     given = {name for name in load_extra_vars(loader) if name.startswith(PREFIXES)}
     found = sorted(given & internal_names()) if given else []
     return Refusal("inventory-vars-internal", f"Given with -e: {', '.join(found)}.") if found else None
 
 
 def refuse_left_in_the_inventory(given: Mapping[str, str]) -> Refusal | None:
-    """The Refusal of such variables that the inventory has: ``given`` says where, by name.
+    """The Refusal for internal variables in the inventory. ``given`` maps each name to where it is set.
 
-    What a role finds out replaces them, but until then they are taken for it. Those that a role gives a value for good
-    are no harm, and may be somebody's own.
+    A role overwrites such a variable, but until then mistakes it for its own result. Names in a role's vars/main.yml
+    are harmless, and may be the user's own.
     """
     if not any(name.startswith(PREFIXES) for name in given):
         return None
@@ -41,7 +42,7 @@ def refuse_left_in_the_inventory(given: Mapping[str, str]) -> Refusal | None:
 
 
 def internal_names() -> set[str]:
-    """What the playbooks and roles give a value themselves, but for the options that they have defaults for."""
+    """The variables that the playbooks and roles set themselves, except options with defaults."""
     found = set().union(*map(read_yaml, COLLECTION.glob("roles/*/vars/main.yml")))
     for pattern in ("roles/*/tasks/*.yml", "playbooks/*.yml"):
         for file in COLLECTION.glob(pattern):

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What an action does besides its work when that is an effect of a run, or a look: it says so in the journal."""
+"""Mixins that record an action's effect or look in the run's journal."""
 
 from __future__ import annotations
 
@@ -25,19 +25,18 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.printable import 
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.last_words import note
 
 _KEEPER = Keeper()
-"""Ansible loads this file in its own process, with the action of the plan."""
+"""Ansible loads this file in its main process, together with the plan's action."""
 
 
 class _Writing:
-    """A task in check mode, or of no run of the roles, has no journal.
+    """Writes the journal, except in check mode or outside a run of the roles.
 
-    A journal that cannot be written is warned of, and stops nothing: the record in the key-value service is what the
-    handover depends on.
+    A failed write only warns: the handover depends on the record in the key-value service, not on the journal.
     """
 
     @property
     def _module(self) -> str:
-        # As Ansible has found it: a step runs the actions of several modules in one task.
+        # Use the action's resolved name: a step runs the actions of several modules in one task.
         return self.ansible_name.rpartition(".")[2]
 
     def _journal(self, task_vars: dict) -> tuple:
@@ -62,7 +61,7 @@ class _Writing:
 
 
 class Journalled(_Writing):
-    """An effect. Mixed into an action before its base."""
+    """Journals an effect. List this mixin before the action's base class."""
 
     def run(self, tmp=None, task_vars=None):
         path, who = self._journal(task_vars)
@@ -70,7 +69,7 @@ class Journalled(_Writing):
             note(path, self._playbook(task_vars))
         effect = EFFECTS[self._module]
         self._write(path, entry(effect, who))
-        # Of an error, such as a connection that is lost, nobody knows what it came after.
+        # After an exception, such as a lost connection, it is unknown whether the effect happened.
         result = {"failed": True}
         try:
             result = super().run(tmp, task_vars)
@@ -79,19 +78,19 @@ class Journalled(_Writing):
         return result
 
     def _life_sign(self, task_vars: dict) -> dict | None:
-        """That of the run, which lies beside its journal."""
+        """The run's life sign, which is kept beside its journal."""
         path, _who = self._journal(task_vars)
         return path and _KEEPER.sign(f"{os.path.splitext(path)[0]}.lock")
 
 
 class JournalledLook(_Writing):
-    """A look. Mixed into an action before its base."""
+    """Journals a look. List this mixin before the action's base class."""
 
     def run(self, tmp=None, task_vars=None):
         began = time.monotonic()
         result = super().run(tmp, task_vars)
         path = None
-        # Before there is a run, an inventory may have a variable of the same name, which the plan refuses.
+        # Before a run exists, the inventory may set one of the journal's variables. The plan refuses that.
         with contextlib.suppress(AnsibleError):
             path, who = self._journal(task_vars)
         if path is not None:

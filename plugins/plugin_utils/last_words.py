@@ -2,12 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What is said last of a run that ends without a verdict: which services are down, since when, and what to type.
+"""The final message of a run that ends without a verdict: which services are down, since when, and what to type.
 
-Ansible loads the actions of a playbook in its own process, and then forks a worker for each task. A worker that writes
-into a journal notes that in memory which both share, and Ansible's process reads the journal as it ends: after Ctrl-C,
-or after an error of its own. It writes the report then too. A process that is killed does neither, and the next
-``status.yml`` writes its report.
+Ansible loads a playbook's actions in its main process, then forks a worker for each task. A worker that writes to a
+journal notes the path in shared memory. When the main process exits after Ctrl-C or an error of its own, it reads the
+journal and writes the report. A killed process does neither, and the next ``status.yml`` writes its report.
 """
 
 from __future__ import annotations
@@ -30,7 +29,7 @@ _NOTE = mmap.mmap(-1, 8192)
 
 
 def note(path: str, playbook: str) -> None:
-    """Remember the journal at ``path``, and the playbook, such as ``migrate.yml``, that goes on with its run."""
+    """Remember the journal's ``path``, and the playbook that resumes its run, such as ``migrate.yml``."""
     text = json.dumps([path, playbook]).encode()
     if len(text) <= len(_NOTE):
         _NOTE[:] = text.ljust(len(_NOTE), b"\0")
@@ -43,7 +42,7 @@ def _say() -> None:
         return
     path, playbook = json.loads(noted)
     path = os.path.expanduser(os.path.expandvars(path))
-    # The report is written with the verdict, which has said all this.
+    # If the report exists, the verdict has already printed all this.
     if os.path.exists(f"{os.path.splitext(path)[0]}.json"):
         return
     try:
@@ -55,17 +54,17 @@ def _say() -> None:
         Display().display(printable(unknown), color=constants.COLOR_WARN)
         return
     said = last_words(lines, playbook)
-    # What is down is said, whatever becomes of the report.
+    # The services that are down are printed even if the report fails.
     with contextlib.suppress(Exception):
         report = write_from_journal(os.path.dirname(path), lines)
-        # What to type stays last.
+        # The command to type stays last.
         said[1:1] = [f"Its report: {report}"] if said and report else []
     for line in said:
         Display().display(printable(line), color=constants.COLOR_ERROR)
 
 
 def last_words(lines: list, playbook: str) -> list[str]:
-    """What is to be said of a run with the journal ``lines``; nothing where it has left no node down."""
+    """The final message for a run with the journal ``lines``; empty if the run left no node down."""
     said = [
         f"{name}: down, or held, since {_time(left['since'])}: {', '.join(left['nodes'])}."
         for name, left in left_down(lines).items()

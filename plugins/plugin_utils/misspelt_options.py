@@ -32,9 +32,10 @@ _LOOSE_WORDS = (
 
 
 def misspelt(places: list[Place]) -> dict[str, tuple[str, str]]:
-    """Each variable that is no option and is called like one: that option, and where the variable is given.
+    """Map each variable that resembles an option to that option and to the place that sets the variable.
 
-    One that another variable uses is the user's own. Loose words of ``-e`` are among them, with no option.
+    A variable that another variable uses counts as the user's own. Words of ``-e`` without ``=`` are included, with no
+    option.
     """
     given = unknown(places)
     options = option_names()
@@ -50,7 +51,7 @@ def misspelt(places: list[Place]) -> dict[str, tuple[str, str]]:
 
 
 def unknown(places: list[Place]) -> dict[str, str]:
-    """Where each variable is given that is no option."""
+    """Map each variable that is not an option to the place that sets it."""
     options = option_names()
     return {name: place.where for place in places for name in place.variables if name not in options}
 
@@ -64,7 +65,7 @@ def refuse_misspelt(found: dict[str, tuple[str, str]]) -> Refusal | None:
 
 
 def warnings_of(found: dict[str, tuple[str, str]]) -> list[str]:
-    """A line for each of the others: an inventory may have variables of its own, for whatever else it serves."""
+    """A warning for each name that ``refuse_misspelt`` allows: an inventory may have variables for other purposes."""
     return [
         printable(f"Warning: {name} ({where}) is no option, and is not read. Is {option} meant?")
         if option
@@ -79,7 +80,7 @@ _DO = "Correct the name. A variable of your own needs one that is less like an o
 
 @functools.cache
 def option_names() -> set[str]:
-    """All that the documentation of the roles names."""
+    """All options in the roles' argument specs."""
     names: set[str] = set()
     for file in COLLECTION.glob("roles/*/meta/argument_specs.yml"):
         names.update(*(entry["options"] for entry in read_yaml(file)["argument_specs"].values()))
@@ -87,7 +88,7 @@ def option_names() -> set[str]:
 
 
 def _meant(name: str, options: set[str]) -> str | None:
-    """The option that ``name`` is like, with the same beginning or the other one."""
+    """The option that ``name`` resembles, with either prefix in OWNERS."""
     letters = name.lower().replace("_", "")
     if same := [option for option in options if option.replace("_", "") == letters]:
         return same[0]

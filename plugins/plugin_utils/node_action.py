@@ -16,7 +16,7 @@ COLLECTION = "atlasdb.timelock"
 
 
 class NodeAction(ActionBase):
-    """Base of the actions that work on a node: arguments validated here, refusals as failed results."""
+    """Base of the actions that work on a node. It validates arguments, and turns refusals into failed results."""
 
     argument_spec: dict = {}
 
@@ -33,7 +33,7 @@ class NodeAction(ActionBase):
         return result
 
     def act(self, params: dict, task_vars: dict) -> dict:
-        """Do the work of the action; its result, or the failed one of the node's module."""
+        """Do the action's work. Return its result, or the node module's result if that failed."""
         raise NotImplementedError
 
     def on_node(self, module: str, arguments: dict, task_vars: dict) -> dict:
@@ -51,5 +51,5 @@ class NodeAction(ActionBase):
 
 
 def went_wrong(result: dict) -> bool:
-    """Whether a module's result is of no use."""
+    """Whether the module failed or its host was unreachable."""
     return bool(result.get("failed") or result.get("unreachable"))

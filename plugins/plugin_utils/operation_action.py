@@ -23,9 +23,9 @@ require_supported_core()
 class OperationAction(ActionBase):
     """Base of the actions whose module has the same name, options and operation.
 
-    With the delegate that ``timelock_via`` names the operation runs here too, and connects by way of it. Any other that
-    is another host, or another user, gets the module itself, unless ``needs_the_delegate`` is False: an operation that
-    looks at nothing but its arguments runs here wherever the task points.
+    If the task is delegated to ``timelock_via``, the operation still runs here, and connects through that host. For any
+    other host or user, the module itself runs, unless ``needs_the_delegate`` is False: an operation that reads only its
+    arguments always runs here.
     """
 
     argument_spec: dict = {}
@@ -53,14 +53,16 @@ class OperationAction(ActionBase):
         return attempt(type(self).operation, params, bool(self._task.check_mode))
 
     def _is_elsewhere(self) -> bool:
-        """Whether the task is another host's, or another user's. What an inventory says of ``ansible_become`` for all
-        hosts holds for the controller too, and wins over ``become: false``: a task that is delegated means what it
-        says itself."""
+        """Whether the task runs on another host or as another user.
+
+        An inventory's ``ansible_become`` for all hosts applies to the controller too, and overrides ``become: false``.
+        So a delegated task is judged by its own ``become``.
+        """
         as_another = self._play_context.become and (self._task.become or not self._task.delegate_to)
         return self._connection.transport != "local" or bool(as_another)
 
     def _by_way_of(self, host: str) -> dict:
-        """The result of the operation here, which connects by way of the delegate ``host``."""
+        """Run the operation here, with its connections forwarded through the delegate ``host``."""
         if self._connection.transport != "ssh":
             found = f"timelock_via is {host}, which Ansible reaches by {self._connection.transport}, and not by ssh."
             return Refusal("inventory-vars-invalid", found, "Name a host that is reached by ssh.").result()
@@ -75,8 +77,11 @@ class OperationAction(ActionBase):
                 return self._here()
 
     def _on_the_delegate(self, task_vars: dict) -> dict:
-        """The module's result there. Ansible drops a host whose delegate does not answer, and with it whoever would put
-        its service back: that is a refusal here, of which nobody knows what it came after."""
+        """Run the module on the delegate.
+
+        An unreachable delegate becomes a refusal with an unknown outcome. Otherwise Ansible would drop the host that
+        has to put the service back.
+        """
         try:
             return self._execute_module(task_vars=task_vars)
         except AnsibleConnectionFailure as error:

@@ -53,7 +53,7 @@ def _is_seconds(value) -> bool:
 
 
 def _above_zero(fits: Callable) -> Callable:
-    """For a limit that nothing can meet at 0."""
+    """Make the test reject 0, for a limit that could never be met at 0."""
     return lambda value: fits(value) and float(value) > 0
 
 
@@ -100,7 +100,7 @@ def _is_url(value) -> bool:
 
 
 def _or_nothing(fits: Callable) -> Callable:
-    """For an option that may be left empty."""
+    """Make the test accept an empty value."""
     return lambda value: value is None or value == "" or fits(value)
 
 
@@ -168,7 +168,7 @@ _NOT_NULL = (
     "atlasdb_after_start_tasks", "atlasdb_before_stop_tasks", "atlasdb_config_path", "atlasdb_version",
     "timelock_migration", "timelock_plan_file", "timelock_server_version",
 )  # fmt: skip
-"""Options on which a task fails if YAML has nothing after their colon."""
+"""Options that make a task fail if they are null."""
 
 _WRITTEN = ("timelock_plan_file", "timelock_report_dir", "timelock_status_file")
 _NO_INVENTORY = ("group_vars", "host_vars", "vars_plugins")
@@ -253,7 +253,7 @@ def _needs_value(name: str, variables: Mapping, value_of: Callable) -> bool:
 
 
 def _becomes_inventory(path: str, variables: Mapping, value_of: Callable) -> bool:
-    """Whether Ansible would read ``path`` as inventory once it is made. One that exists has not stopped this run."""
+    """Whether Ansible would read ``path`` as inventory once created. An existing path passes: this run could start."""
     written = Path(os.path.realpath(os.path.expanduser(path)))
     if "ansible_inventory_sources" not in variables or os.path.exists(written):
         return False

@@ -29,5 +29,5 @@ def preload(plugins: Iterable[str]) -> None:
         import_module(f"{_PLUGINS}.{plugin}")
     filter_loader.get("default")
     test_loader.get("defined")
-    # Otherwise each worker's garbage collector writes to all that it shares with the run, and so copies it.
+    # Otherwise each worker's garbage collector writes to the memory shared with the run, which copies it.
     gc.freeze()

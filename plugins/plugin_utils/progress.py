@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Where a run is: which step of which service, for how long, what it waits for, and for how long still at most."""
+"""A run's progress: each service's step, the time taken, the current wait and its remaining limit."""
 
 from __future__ import annotations
 
@@ -30,15 +30,17 @@ WAITS = {
     "timestamp_invalidate": ("the store to invalidate the old timestamp service", ()),
     "timestamp_restore": ("the store to raise the bound", ()),
 }
-"""What a run waits for in a task, by its module, with the nodes where they are what it waits for; and for how many
-seconds at most: the sum of numbers and of variables, or nothing where it cannot be told. A store is asked several
-things, and each of them again."""
+"""For each module: what its task waits for, and the time limit in seconds.
+
+The limit is a sum of numbers and variables, or empty if unknown, as for a store, which gets several requests, each with
+retries.
+"""
 
 QUIET = ("TimeLock to be asked by nobody else", ("timelock_known.quiet_wait", "timelock_timeout"))
 MOVING = (
     "a node to take timestamps from TimeLock", (ARGUMENT_SPEC["moved_seconds"]["default"], "timelock_timeout")
 )  # fmt: skip
-"""The same where TimeLock is to show more than an answer."""
+"""Entries like those of WAITS, for waits in which TimeLock must do more than answer."""
 
 OF_A_STEP = {
     "lock": WAITS["handover_record"],
@@ -63,15 +65,15 @@ OF_A_STEP = {
     "put_back": WAITS["timestamp_info"],
     "leave": WAITS["handover_record"],
 }
-"""The same of handover_step, by its step: what takes the longest in it."""
+"""The longest wait in each step of handover_step, as in WAITS."""
 
 LONG_SECONDS = 10.0
-"""Of a task for which there are no words of its own, such as one that a service wants done, nothing is said before."""
+"""A task without a description of its wait, such as a service's hook, is shown only after this long."""
 
 
 @dataclass(frozen=True)
 class Task:
-    """A task of a run. ``repeated``: whether it may be done again until it gives what is wanted."""
+    """A task of a run. ``repeated``: whether it is retried until a condition holds."""
 
     module: str
     name: str = ""
@@ -79,7 +81,7 @@ class Task:
     repeated: bool = False
 
     def waits(self) -> tuple:
-        """What for, and for how long at most; words, and numbers and names of variables, as in WAITS."""
+        """The description and time limit of the task's wait, as in WAITS."""
         if self.module == "handover_step":
             return OF_A_STEP[self.arguments["step"]]
         if self.module not in WAITS:
@@ -102,11 +104,11 @@ class _Step:
     title: str
     began: float
     ended: dict = field(default_factory=dict)
-    """By service, when it was last heard of in this step."""
+    """The time of each service's last result in this step."""
 
 
 class Progress:
-    """Told what happens, it says a line for each service and step. ``clock``: seconds, from any beginning."""
+    """Turns events into a line for each service and step. ``clock`` gives seconds from any origin."""
 
     def __init__(self, clock: Callable[[], float]):
         self._clock = clock
@@ -115,11 +117,11 @@ class Progress:
         self._wait: _Wait | None = None
 
     def planned(self, services: dict) -> None:
-        """The plan was made; ``services`` as fleet_plan says them."""
+        """Record each node's service, from the ``services`` that fleet_plan returns."""
         self._services.update({node: name for name, plan in services.items() for node in plan["nodes"]})
 
     def task(self, step: str | None, title: str, task: Task | None) -> list:
-        """A task begins, or a play, in a step with its title or in none: the lines of the step that it ends."""
+        """Record the start of a task or play, in ``step`` if any. Return the lines of the step that this ends."""
         lines = []
         if self._step and self._step.name != step:
             lines = self._ended(self._step)
@@ -137,8 +139,10 @@ class Progress:
         ]
 
     def begins(self, node: str, value: Callable[[str], float | None]) -> None:
-        """The task begins for a node. ``value``: that of a variable there, None where it has none; asked for once a
-        task."""
+        """Record that the task starts on a node.
+
+        ``value`` returns a variable of that node, or None if it is unset. It is consulted once per task.
+        """
         wait = self._wait
         if wait is None:
             return
@@ -156,9 +160,9 @@ class Progress:
             self._step.ended[self._services.get(node, node)] = self._clock()
 
     def waiting(self, columns: int | None = None) -> tuple | None:
-        """What is being waited for, and for how many seconds it has been; None where nothing is.
+        """The description of the current wait and its seconds so far; None if there is no wait.
 
-        In no more than so many columns, where they are given: the times come first, since the end is what is cut.
+        The text is truncated to ``columns``, if given, which is why the times come first.
         """
         wait = self._wait
         if wait is None or not wait.pending:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""An action whose module on the node takes proofs: stamped here, by the controller's clocks."""
+"""An action that stamps the proofs of its node module with the controller's clocks."""
 
 from __future__ import annotations
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a fleet's own template gives for a node's configuration, with the node's variables."""
+"""Render a fleet's own configuration template with a node's variables."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Re
 
 
 class Rendering:
-    """Mixed into an action before its base."""
+    """List this mixin before the action's base class."""
 
     def rendered(self, template: str | None, task_vars: dict) -> str | None:
-        """The text, or None where there is no template. Raises Refusal ``config-template`` where it gives none."""
+        """The rendered text, or None without a template. Raises Refusal ``config-template`` if rendering fails."""
         if template is None:
             return None
         lookup = lookup_loader.get("ansible.builtin.template", loader=self._loader, templar=self._templar)
-        # As the run reads them, whatever the inventory leaves out of a URL.
+        # The template gets the complete URLs that the run uses, even if the inventory abbreviates them.
         timelock = self._task.args.get("timelock")
         servers = {"timelock_server_urls": timelock["servers"]} if timelock else {}
         try:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The files of a run's report: at its end, or, where it was killed, by whoever comes next."""
+"""Write a run's report files, at its end or, if it was killed, in a later run."""
 
 from __future__ import annotations
 
@@ -29,22 +29,22 @@ def report_now(params: dict) -> dict:
 
 
 def write_report(params: dict) -> dict:
-    """The same, written as JSON and as a page. Raises OSError."""
+    """Write the report as JSON and as a page, and return it. Raises OSError."""
     report = report_now(params)
-    # First: there is a report whatever becomes of its page.
+    # The JSON comes first, so that a report exists even if the page fails.
     write(file_of(params, "json"), json.dumps(report, indent=4, sort_keys=True, default=str) + "\n")
     write(file_of(params, "html"), page(report))
     return report
 
 
 def write_of_killed(directory: str) -> list[str]:
-    """The pages of the reports that were missing in ``directory``, of runs that are over. Raises OSError."""
+    """Write the missing reports of ended runs in ``directory``, and return their pages' paths. Raises OSError."""
     found = {run: journal.read(os.path.join(directory, f"{run}.jsonl")) for run in without_report(directory)}
     return [page for lines in found.values() if is_over(lines) and (page := write_from_journal(directory, lines))]
 
 
 def write_from_journal(directory: str, lines: list) -> str | None:
-    """The page of a run that has said nothing but the ``lines`` of its journal, if these are enough. Raises OSError."""
+    """Write a report from the journal ``lines`` alone, if they suffice, and return its page's path. Raises OSError."""
     told = told_by(lines)
     if told is None:
         return None

@@ -2,8 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Which services an inventory calls a host a node of. Where two places name different ones, Ansible keeps one of them,
-and the other service loses a node, which goes on issuing timestamps while that service moves.
+"""Find every service that the inventory assigns a host to.
+
+If two places name different services, Ansible keeps one. The other service loses a node, which keeps issuing timestamps
+while that service moves.
 """
 
 from __future__ import annotations
@@ -24,7 +26,7 @@ FLEET = "atlasdb_services"
 
 
 def named_nodes(nodes: list[dict], places: VariablePlaces, hostvars: HostVars, templar: Templar) -> list[dict]:
-    """``nodes``, each with ``named``: every service that the inventory calls it a node of, with the first such place.
+    """``nodes``, each with ``named``: every service that it is assigned to, with the first place that does so.
 
     The nodes are those of the whole fleet, as the filter fleet_nodes gives them.
     """
@@ -42,8 +44,10 @@ def _as_a_group(name: str) -> str:
 
 
 def _names(places: list[Place], host: Host, hostvars: HostVars, templar: Templar) -> list[tuple[str, str]]:
-    """The name that each of the ``places`` of a host gives its service, with the place. A template has none if it says
-    the same whichever place has the last word."""
+    """The service name from each of a host's ``places``, with the place.
+
+    A template yields no name if it renders the same whichever place takes precedence.
+    """
     names = [(place.variables[NAME], place.where) for place in places if NAME in place.variables]
     if any(templar.is_template(name) for name, _where in names):
         reordered = {"group_names": _reordered(host)}
@@ -53,8 +57,10 @@ def _names(places: list[Place], host: Host, hostvars: HostVars, templar: Templar
 
 
 def _rendered(places: list[Place], merged: Callable[[], dict], templar: Templar) -> list[tuple[Any, str]]:
-    """What the name would be if each place had the last word: on the name, and on what it is made of, unless a place
-    that is meant for fewer hosts gives that as well."""
+    """The service name as it would render if each place in turn took precedence.
+
+    A place overrides the name and the variables in it, except variables that a more specific place also sets.
+    """
     made_of = _made_of(places)
     last_words = [
         {
@@ -80,7 +86,7 @@ def _rendered(places: list[Place], merged: Callable[[], dict], templar: Templar)
 
 
 def _made_of(places: list[Place]) -> set[str]:
-    """The variables that the name's templates mention, and those that theirs do."""
+    """The variables that the name's templates mention, directly or indirectly."""
     found: set[str] = set()
     more = {NAME}
     while more:
@@ -92,7 +98,7 @@ def _made_of(places: list[Place]) -> set[str]:
 
 
 def _reordered(host: Host) -> list[str]:
-    """``group_names`` with the groups in another order that are not above others of the host's."""
+    """``group_names`` with the host's lowest groups in reverse order."""
     names = sorted(group.name for group in host.get_groups() if group.name != "all")
     lowest = [group.name for group in _lowest(host.get_groups())]
     swapped = iter(sorted(lowest, reverse=True))
@@ -100,7 +106,7 @@ def _reordered(host: Host) -> list[str]:
 
 
 def _by_groups(host: Host, groups: dict[str, str]) -> list[tuple[str, str]]:
-    """The services in whose groups the host is, where these are several: ``groups`` has them by the group's name."""
+    """The services whose groups contain the host, if there are several. ``groups`` maps group names to services."""
     of_services = [
         group
         for group in host.get_groups()

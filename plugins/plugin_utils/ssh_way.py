@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""By way of a host that Ansible reaches by SSH: its sshd connects to what the controller itself has no route to.
+"""Connect through an SSH host, whose sshd reaches addresses that the controller has no route to.
 
-Ansible's own plugin logs in, with all that the inventory says of that host. ssh keeps the login for a minute after its
-last use, for whatever task comes next, and carries each connection through it.
+Ansible's own plugin logs in, with all of the inventory's settings for that host. ssh carries each connection through
+that login, and keeps it for a minute after its last use, for the next task.
 """
 
 from __future__ import annotations
@@ -30,22 +30,22 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.command_line impo
 
 KEPT_SECONDS = 60
 SILENT_SECONDS, SILENCES = 3, 3
-"""A host that says nothing for so long, so many times, is lost. By itself ssh would wait for it without end."""
+"""The keepalive interval and count after which a host is lost. By default ssh would wait forever."""
 END_SECONDS = 2.0
-"""For how long a connection that has ended here may take to end at its other end."""
+"""How long a connection that is closed here may take to close at the other end."""
 TRIAL_SECONDS = 5
 _LOCAL = "127.0.0.1"
 _NOT_THERE = 255
-"""As ssh ends where it is ssh that has failed, and not what it was to run."""
+"""The exit status when ssh itself fails, rather than the remote command."""
 _OF_WHOM = ("host", "port", "remote_user", "private_key_file", "ssh_args", "ssh_common_args", "ssh_extra_args")
 _NAME = re.compile(r"[\w.:-]+", re.ASCII)
-"""A host that a shell takes for nothing else."""
+"""A host name without shell metacharacters."""
 
 
 class SshWay(Way):
-    """By way of the host ``name``, to which ``connection`` is Ansible's; in a with-block, which leaves no connection.
+    """Connects through the host ``name``, using Ansible's ``connection`` to it.
 
-    Entering raises AnsibleError where the host does not let us in.
+    Use it in a with-block. Entering raises AnsibleError if the login fails, and leaving closes all connections.
     """
 
     is_straight = False
@@ -70,7 +70,7 @@ class SshWay(Way):
 
     def __exit__(self, *_error: object) -> None:
         for listener in self._listeners.values():
-            # One that is only closed goes on accepting in its thread.
+            # Without a shutdown, a closed listener keeps accepting in its thread.
             with suppress(OSError):
                 listener.shutdown(socket.SHUT_RDWR)
             listener.close()
@@ -93,7 +93,7 @@ class SshWay(Way):
             return self._listeners[host, port].getsockname()[:2]
 
     def addresses_of(self, host: str) -> list[str]:
-        """As the host knows it, or where that does not say, as this machine does."""
+        """Resolve ``host`` on the SSH host or, if that fails, on this machine."""
         with suppress(ValueError):
             return [spelled(host)]
         with self._logging_in:  # one after the other: sshd lets ten in at a time
@@ -102,7 +102,7 @@ class SshWay(Way):
         return sorted(map(spelled, found)) if answer.returncode == 0 else super().addresses_of(host)
 
     def hindrance(self, host: str, port: int) -> tuple[str, str] | None:
-        # Where the login is lost meanwhile, ssh ends as if nothing were wrong.
+        # ssh also exits with 0 if the login is lost meanwhile.
         passes = self._ssh("-W", _target(host, port), "there").returncode == 0 and self._is_logged_in()
         if passes or not _NAME.fullmatch(host):
             return None
@@ -119,7 +119,7 @@ class SshWay(Way):
         return found, _ROUTE.format(self._name, command_on(self._name, shlex.join(trial)))
 
     def _serve(self, listener: socket.socket, host: str, port: int) -> None:
-        """Have whatever connects to ``listener`` carried to ``port`` of ``host``, until it is closed."""
+        """Forward each connection on ``listener`` to ``port`` of ``host``, until the listener is closed."""
         while True:
             try:
                 end, peer = listener.accept()
@@ -128,7 +128,7 @@ class SshWay(Way):
             threading.Thread(target=self._carry, args=(end, peer, _target(host, port)), daemon=True).start()
 
     def _carry(self, end: socket.socket, peer: tuple[str, int], target: str) -> None:
-        """One that cannot be carried is closed, as a server closes it that goes down."""
+        """Forward one connection. On failure, close it, as a server that goes down would."""
         with end, suppress(AnsibleError, OSError):
             if _is_ours(peer):
                 self._log_in()
@@ -136,7 +136,7 @@ class SshWay(Way):
                 self._carriers.append(subprocess.Popen(command, stdin=both, stdout=both, stderr=subprocess.DEVNULL))
 
     def _log_in(self) -> None:
-        """Have ssh logged in. Raises AnsibleError; also where another thread was refused since this one came."""
+        """Log in if needed. Raises AnsibleError if that fails, or if another thread's login failed during this call."""
         came = time.monotonic()
         with self._logging_in:
             if self._is_logged_in():
@@ -147,7 +147,7 @@ class SshWay(Way):
             given = self._connection.get_option("ssh_args") or ""
             self._connection.set_option("ssh_args", f"{self._keeping()} {given}")
             try:
-                # What a shell there says to it does not matter: some hosts forward connections, and do nothing else.
+                # The command's result does not matter: some hosts only forward connections.
                 self._connection.exec_command("true", sudoable=False)
             except AnsibleError as error:
                 self._refused = time.monotonic(), error
@@ -156,7 +156,7 @@ class SshWay(Way):
                 self._connection.set_option("ssh_args", given)
 
     def _keeping(self) -> str:
-        """Of an option that is given twice ssh takes the first."""
+        """The options that keep the login open. They must come first, since ssh takes an option's first value."""
         options = {
             "ControlMaster": "auto", "ControlPersist": KEPT_SECONDS, "ControlPath": self._login.replace("%", "%%"),
             "ServerAliveInterval": SILENT_SECONDS, "ServerAliveCountMax": SILENCES,
@@ -172,12 +172,12 @@ class SshWay(Way):
         return True
 
     def _command(self, *arguments: str) -> list[str]:
-        """An ssh that uses the login, and does not try for one of its own where there is none."""
+        """An ssh command that uses the existing login, and never logs in by itself."""
         ssh = self._connection.get_option("ssh_executable")
         return [ssh, "-F", "none", "-S", self._login, "-o", "ControlMaster=no", "-o", "ProxyCommand=false", *arguments]
 
     def _ssh(self, *arguments: str) -> subprocess.CompletedProcess:
-        """What came of it, with _NOT_THERE for what took too long."""
+        """Run ssh. A timeout gives the exit status _NOT_THERE."""
         command = self._command(*arguments)
         try:
             return subprocess.run(
@@ -188,7 +188,7 @@ class SshWay(Way):
             return subprocess.CompletedProcess(command, _NOT_THERE, "", "")
 
     def _run(self, *command: str) -> subprocess.CompletedProcess:
-        """The same of a command on the host."""
+        """Run a command on the host, through ``_ssh``."""
         return self._ssh("there", shlex.join(command))
 
 
@@ -197,7 +197,7 @@ def _target(host: str, port: int) -> str:
 
 
 def _is_ours(peer: tuple[str, int]) -> bool:
-    """Whether it is this process that connects from ``peer``: a port of this machine is open to everybody on it."""
+    """Whether the connection from ``peer`` comes from this process. Any local user can connect to a local port."""
     for name in os.listdir("/dev/fd"):
         with suppress(OSError):
             if stat.S_ISSOCK(os.fstat(int(name)).st_mode):

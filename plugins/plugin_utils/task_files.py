@@ -2,8 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The task files of a service, loaded before it stops. Where Ansible cannot load one that it is to include, no rescue
-helps: it ends the run, or drops the host for the rest of it, and nodes stay down.
+"""Load a service's task files before the service stops.
+
+No rescue catches an include that cannot be loaded: Ansible ends the run or drops the host, and nodes stay down.
 """
 
 from __future__ import annotations
@@ -25,10 +26,10 @@ OPTIONS = ("atlasdb_before_stop_tasks", "atlasdb_after_start_tasks")
 
 
 def refuse_task_files(variables: Mapping, templar: Templar, task: Task, loader: DataLoader) -> list:
-    """Raise Refusal ``inventory-vars-invalid`` where Ansible could not load a file that one of OPTIONS names, or one
-    that it includes; ``templar`` has the node's ``variables``, ``task`` is one of the same role.
+    """Raise Refusal ``inventory-vars-invalid`` if Ansible cannot load a file named by OPTIONS, or its includes.
 
-    Returns sentences on the includes that could not be looked at, since only the run itself will know their names.
+    ``templar`` has the node's ``variables``, and ``task`` belongs to the same role. Returns a sentence for each include
+    that could not be checked because its name is known only at run time.
     """
     unseen = []
     for option in OPTIONS:
@@ -39,7 +40,7 @@ def refuse_task_files(variables: Mapping, templar: Templar, task: Task, loader: 
         try:
             files.load(str(file), "", variables)
         except AnsibleError as error:
-            # Of arguments that Ansible cannot split it repeats them all, passwords too.
+            # If Ansible cannot split the arguments, its error quotes them all, passwords too.
             said = printable(" ".join(str(error).split())).partition(" block or quotes: ")
             said = (said[0] + said[1].rstrip(": ")).rstrip(".")
             found = f"{option} names {file}, which cannot be loaded: {said}."
@@ -49,7 +50,7 @@ def refuse_task_files(variables: Mapping, templar: Templar, task: Task, loader: 
 
 
 class _TaskFiles:
-    """Loads a task file with all that it includes. ``unseen`` are the names of includes that nobody can know yet."""
+    """Loads a task file with all its includes. ``unseen`` lists the includes whose names cannot be resolved yet."""
 
     def __init__(self, templar: Templar, task: Task, loader: DataLoader):
         self.unseen: list = []
@@ -69,7 +70,7 @@ class _TaskFiles:
         if tasks is not None and not isinstance(tasks, list):
             raise AnsibleError("it is no list of tasks")
         around = {"role": self._task._role, "variable_manager": self._manager, "loader": self._loader}
-        # What the file imports is looked for beside it, by the include that it stands in.
+        # Ansible finds a file's imports beside it through the parent include.
         include = TaskInclude.load(
             {"ansible.builtin.include_tasks": {"file": path}}, block=self._task._parent, **around
         )
@@ -90,9 +91,9 @@ class _TaskFiles:
         named.get_block_list(play=self._task.get_play(), variable_manager=self._manager, loader=self._loader)
 
     def _named(self, include: TaskInclude, names: list, variables: Mapping) -> list:
-        """What the ``names`` in an include are, and its variables, for each time that it is to be done.
+        """The resolved ``names`` and the variables of an include, for each time that it would run.
 
-        Plain ones count whatever its condition says; templates as they are on the node now.
+        Literal names count regardless of the include's condition. Templates use the node's current variables.
         """
         variables = {**variables, **include.get_vars()}
         if not any("{{" in str(name) or "{%" in str(name) for name in names):
@@ -104,7 +105,7 @@ class _TaskFiles:
                 templar = self._templar.copy_with_new_env(available_variables=its)
                 if all(map(templar.evaluate_conditional, include.when)):
                     found.append(([str(templar.template(name)) for name in names], its))
-        except AnsibleError:  # what it hangs on is there only when the file is done
+        except AnsibleError:  # the include depends on a value that exists only when the file runs
             self.unseen.append(" ".join(map(str, names)))
             return []
         return found

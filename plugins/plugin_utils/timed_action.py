@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""An action whose module on a host looks at something: when it looked is stamped here, by the controller's clocks."""
+"""An action that stamps its module's look at a host with the controller's clocks."""
 
 from __future__ import annotations
 
@@ -12,15 +12,15 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.node_action impor
 
 
 class TimedAction(ActionBase):
-    """Runs the module of the same name, and learns a time at or before the moment when it looked.
+    """Runs the module of the same name, and computes a lower bound for the time of its look.
 
-    That moment is at least as long after the start of the call as the module itself had been running, by its own clock;
-    the way back of the result is not counted, so a look never seems younger than it is.
+    The bound is the start of the call plus the module's run time until the look, by its own clock. The result's return
+    trip is not counted, so a look never seems more recent than it is.
     """
 
     module = ""
     elapsed = ""
-    """The module's result: for how many seconds it had been running when it looked."""
+    """The result key for the seconds that the module had run when it looked."""
 
     _supports_check_mode = True
     _supports_async = False
@@ -33,5 +33,5 @@ class TimedAction(ActionBase):
         return {**result, **self.stamped(result, taken, task_vars)}
 
     def stamped(self, result: dict, taken: dict, task_vars: dict) -> dict:
-        """What to add to the module's ``result``, which looked at ``taken``."""
+        """The keys to add to the module's ``result``. ``taken`` is the time of its look."""
         raise NotImplementedError

@@ -2,8 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The places that give a host its variables: inventory files, group_vars and host_vars, the play, and -e. Ansible
-merges them, and keeps only the last word.
+"""The places that set a host's variables: inventory files, group_vars and host_vars, the play, and -e.
+
+Ansible merges them, and keeps only the value with the highest precedence.
 """
 
 from __future__ import annotations
@@ -28,8 +29,10 @@ EXTRA, OF_THE_PLAY = "-e", "the variables of the play"
 
 
 class Place(NamedTuple):
-    """``variables`` as one place gives them: to a group or a host (``of``), which is in the groups ``within``, or to
-    every host of the run (None)."""
+    """The ``variables`` that one place sets.
+
+    ``of`` is their group or host, or None for all hosts of the run. ``within`` has the groups that contain ``of``.
+    """
 
     where: str
     of: Group | Host | None
@@ -38,8 +41,10 @@ class Place(NamedTuple):
     variables: Mapping[str, Any]
 
     def is_above(self, other: Place) -> bool:
-        """Whether it is meant for fewer hosts than ``other``, or replaces it. Neither of two groups is above the other
-        unless one contains it, nor is a host's line in one above its line in the other."""
+        """Whether this place is more specific than ``other``, or overrides it.
+
+        Two groups are unordered unless one contains the other. A host's lines in two groups are unordered too.
+        """
         if self.of is other.of:
             return self.layer > other.layer
         return other.of is None or other.of in self.within
@@ -98,7 +103,7 @@ class VariablePlaces:
                 if not plugin.verify_file(path):
                     continue
                 plugin.parse(lines, self._loader, path, cache=False)
-            except Exception:  # As Ansible does, which then has the next plugin try.
+            except Exception:  # Ansible also ignores the error and tries the next plugin.
                 continue
             for (entity, group), variables in lines.found.items():
                 where = f"group {entity}" if group is None else f"its line in group {group}"
@@ -113,7 +118,7 @@ class VariablePlaces:
         return self._known[entity]
 
     def _look(self, entity: Group | Host) -> Iterator[tuple[str, int, Mapping]]:
-        """As ansible-inventory does, but each place by itself."""
+        """Read the variables as ansible-inventory does, but keep each place separate."""
         where = f"group {entity.name}" if isinstance(entity, Group) else "its own variables"
         for line, variables in self._lines.get(entity.name, []):
             yield line, 0, variables
@@ -127,7 +132,7 @@ class VariablePlaces:
 
 
 def texts_in(value: Any) -> Iterator[str]:
-    """All text within ``value`` that may be a template. What a vault keeps is none, and stays closed."""
+    """All strings in ``value`` that may be templates. Vault values are not templates, and stay encrypted."""
     if isinstance(value, str):
         yield value
     elif isinstance(value, Mapping):

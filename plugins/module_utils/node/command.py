@@ -2,11 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Running a command of a service manager, such that it has no effect later than the node's lock.
+"""Run a service manager's command so that it has no effect after the node's lock is released.
 
-A module may be killed while its command runs; the command goes on. So the command is run by a small process of its
-own that holds the lock (it inherits it) until the command has ended: a successor waits. The command itself does not
-inherit the lock, and has its own session: it survives the end of the module, and of the connection.
+A command keeps running if its module is killed. So a small helper process runs the command and holds the inherited lock
+until the command ends, which makes the next module wait. The command does not inherit the lock. It has its own session,
+so it outlives the module and the connection.
 """
 
 from __future__ import annotations
@@ -27,8 +27,7 @@ _WORDS = 400
 
 @dataclass(frozen=True)
 class Outcome:
-    """How a command ended: its exit status (as ``program.wait`` says; None if it could not be run) and, where they
-    were kept, its words."""
+    """A command's exit status (from ``program.wait``; None if it could not be run) and its output, if captured."""
 
     status: int | None
     words: str
@@ -39,8 +38,10 @@ class Outcome:
 
 
 class Command:
-    """A running command. ``keep_words``: for commands that leave no process behind (one that did would write on for
-    ever). ``user``: who runs it, as ``program.begin`` has it."""
+    """A running command. ``user`` runs it, as in ``program.begin``.
+
+    ``keep_words`` captures its output. Use that only if the command leaves no process behind, which would keep writing.
+    """
 
     def __init__(self, arguments: list[str], folder: str, keep_words: bool, user: dict | None = None):
         self._outcome: Outcome | None = None
@@ -80,14 +81,14 @@ class Command:
             self._end()
 
     def kill(self) -> None:
-        """End the command and what it began, as long as that did not make itself independent."""
+        """Kill the command and its children, except those that have detached."""
         if self.poll(0) is None and self._pid is not None:
             with contextlib.suppress(ProcessLookupError):  # it ended meanwhile
                 os.killpg(self._pid, signal.SIGKILL)
             self.poll(5)
 
     def leave(self) -> None:
-        """Let the command go on for good, without the lock: it is the service itself."""
+        """Leave the command running without the lock, because it is the service itself."""
         if self._outcome is None:
             os.kill(self._keeper, signal.SIGKILL)
             self._outcome = Outcome(0, "")

@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Files that are there as a whole or not at all, also after a crash.
+"""Atomic, crash-safe file writes.
 
-The functions named by a bare verb (``create``, ``fill``, ...) are the only ones that write to a disk on a node. Each
-is one step between two of which the module may be killed.
+Only the functions named by a bare verb (``create``, ``fill``, ...) write to a node's disk. Each is one step, and the
+module may be killed between any two.
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ def _attributes(path: str) -> dict:
 
 
 def private() -> Ownership:
-    """For the collection's own files."""
+    """The ownership of the collection's own files."""
     return Ownership(0o600, os.geteuid(), os.getegid())
 
 
@@ -57,7 +57,7 @@ def sha256(data: bytes) -> str:
 
 
 def create(path: str) -> int:
-    """A new empty file that only its owner can read; its descriptor."""
+    """Create an empty file that only its owner can read, and return its descriptor."""
     return os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW | os.O_CLOEXEC, 0o600)
 
 
@@ -70,8 +70,10 @@ _ACL = "system.posix_acl_access"
 
 
 def adopt(descriptor: int, ownership: Ownership) -> None:
-    """Give an open file owner, attributes and mode; the mode last, since what its group's bits say depends on the
-    access list. The folder may have a default one, which the file that is to be like it never had.
+    """Set an open file's owner, attributes and mode.
+
+    The mode comes last, since the meaning of its group bits depends on the ACL. The file may have inherited a default
+    ACL from the folder, which the original never had.
     """
     found = os.fstat(descriptor)
     if (found.st_uid, found.st_gid) != (ownership.uid, ownership.gid):
@@ -79,7 +81,7 @@ def adopt(descriptor: int, ownership: Ownership) -> None:
     if _ACL in ownership.attributes:
         os.setxattr(descriptor, _ACL, ownership.attributes[_ACL])
     else:
-        with contextlib.suppress(OSError):  # there is none
+        with contextlib.suppress(OSError):  # the file has no ACL
             os.removexattr(descriptor, _ACL)
     for name, value in ownership.attributes.items():
         if name != _ACL:
@@ -120,7 +122,7 @@ def read(path: str, most: int = -1) -> bytes | None:
     """The bytes of a regular file, or the first ``most``; None if there is none. Raises Refusal config-missing if it
     cannot be read."""
     try:
-        # A pipe that is opened otherwise waits for its writer.
+        # Without O_NONBLOCK, opening a pipe waits for its writer.
         descriptor = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC)
         try:
             if not stat.S_ISREG(os.fstat(descriptor).st_mode):
@@ -136,9 +138,9 @@ def read(path: str, most: int = -1) -> bytes | None:
 
 
 def changed_at(path: str) -> float:
-    """When this path last came to lead to what lies there now, in seconds of the epoch; 0 where nothing does.
+    """The Unix time when the file at this path was last changed or replaced; 0 if there is no file.
 
-    A file that was written long ago may have been moved there today: that changes its inode's time, and not its own.
+    This uses ctime, because moving an old file into place does not change its mtime.
     """
     try:
         return max(os.stat(path).st_ctime, os.lstat(path).st_ctime)
@@ -162,8 +164,7 @@ def read_json(path: str, keys: tuple) -> dict | None:
 
 
 def prepare(path: str, data: bytes, ownership: Ownership) -> None:
-    """Write ``path``, complete and on the disk, where nothing of that name matters yet; leaves nothing when it
-    fails."""
+    """Write and sync the temporary file ``path``, replacing any file of that name. A failure leaves no file."""
     try:
         if os.path.lexists(path):
             remove(path)
@@ -182,7 +183,7 @@ def prepare(path: str, data: bytes, ownership: Ownership) -> None:
 
 @contextlib.contextmanager
 def prepared(path: str, data: bytes, ownership: Ownership) -> Iterator[None]:
-    """``prepare`` for a block that ends by moving ``path`` to where it matters; if it refuses, ``path`` is gone."""
+    """``prepare`` for a block that ends by moving ``path`` into place. A Refusal in the block removes ``path``."""
     prepare(path, data, ownership)
     try:
         yield
@@ -192,7 +193,7 @@ def prepared(path: str, data: bytes, ownership: Ownership) -> Iterator[None]:
 
 
 def move(source: str, target: str) -> None:
-    """Rename within a folder, for good. Raises Refusal config-not-writable."""
+    """Rename durably within a folder. Raises Refusal config-not-writable."""
     try:
         rename(source, target)
         flush_folder(os.path.dirname(target))
@@ -201,7 +202,7 @@ def move(source: str, target: str) -> None:
 
 
 def write(path: str, data: bytes, ownership: Ownership) -> None:
-    """Create or replace ``path`` at once. Raises Refusal config-not-writable, and then ``path`` is as it was."""
+    """Create or replace ``path`` atomically. Raises Refusal config-not-writable, which leaves ``path`` unchanged."""
     unfinished = Beside.unfinished(path)
     prepare(unfinished, data, ownership)
     move(unfinished, path)
@@ -212,7 +213,7 @@ def write_json(path: str, value: dict) -> None:
 
 
 def discard(path: str) -> bool:
-    """Remove ``path`` if it is there; whether it was. Raises Refusal config-not-writable."""
+    """Remove ``path``, and return whether it existed. Raises Refusal config-not-writable."""
     try:
         remove(path)
         flush_folder(os.path.dirname(path))
@@ -224,7 +225,7 @@ def discard(path: str) -> bool:
 
 
 def not_writable(path: str, error: OSError) -> Refusal:
-    """What a failed write means to the operator."""
+    """The Refusal for a failed write."""
     if error.errno in (errno.ENOENT, errno.ENOTDIR):
         return Refusal("config-missing", f"{path} cannot be written: there is no folder {os.path.dirname(path)}.")
     return Refusal("config-not-writable", f"{path} cannot be written: {error.strerror}.")

@@ -18,8 +18,7 @@ SERVER_LIST = "server_list.yml"
 
 @dataclass(frozen=True)
 class Run:
-    """Who acts: the ``service``, the ``epoch`` of the record's lock, the ``run_id`` that holds it, the ``operator``,
-    and the ``playbook`` that is to be run again where this run dies."""
+    """The acting run. ``run_id`` holds the record's lock at ``epoch``; ``playbook`` is the one to rerun if it dies."""
 
     service: str
     epoch: int

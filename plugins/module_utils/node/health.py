@@ -15,11 +15,11 @@ _NO_URL = "atlasdb_health_url is no URL"
 
 
 def health(url: str) -> dict | None:
-    """``{"ok", "detail"}`` of one GET, which is well only if answered by 200; None without ``url``.
+    """``{"ok", "detail"}`` of one GET, which is ok only with status 200; None without ``url``.
 
-    Neither proxies nor redirects are followed: a login page is not the service. Certificates are not checked:
-    nothing is sent, and the name that the node uses for itself is seldom in them. What may be a secret in the URL, its
-    login and its query, is not told.
+    Proxies and redirects are ignored: a login page is not the service. Certificates are not checked: nothing is sent,
+    and they seldom list the name that the node uses for itself. The detail omits the URL's login and query, which may
+    be secret.
     """
     if not url:
         return None
@@ -28,7 +28,7 @@ def health(url: str) -> dict | None:
         if not parts.hostname:
             return {"ok": False, "detail": _NO_URL}
         ok, said = _ask(parts)
-    except (ValueError, http.client.InvalidURL):  # its words repeat what is wrong
+    except (ValueError, http.client.InvalidURL):  # the error message would quote the invalid part
         return {"ok": False, "detail": _NO_URL}
     shown = urlunsplit((parts.scheme, parts.netloc.rpartition("@")[2], parts.path, "", ""))
     return {"ok": ok, "detail": f"{shown}: {said}"}
@@ -46,7 +46,7 @@ def _ask(parts: SplitResult) -> tuple[bool, str]:
 
 def _status(parts: SplitResult) -> int:
     if parts.scheme == "https":
-        # Without the authorities of the host, which take longer to read than all the rest, and are asked nothing.
+        # The host's CA certificates are not loaded: they are unused, and loading takes longer than all the rest.
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.check_hostname = False
         context.verify_mode = ssl.CERT_NONE

@@ -2,11 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The hold: what keeps a stopped node down, whoever tries to start it.
+"""The hold keeps a stopped node down, whoever tries to start it.
 
-The configuration file is kept under another name, and in its place lies one that AtlasDB refuses: its only key is no
-block of a configuration. The marker says so, and exists only while the node is held. At every moment the
-configuration file exists, and is either the original or the hold.
+The configuration file is kept under another name and replaced by a file that AtlasDB rejects, because its only key is
+not a configuration block. A marker file records the hold, and exists only while the node is held. The configuration
+file always exists, and is either the original or the hold.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ _NOTHING_LOST = (
     "\n# and neither calls the service wrong, nor names kvs-identity, inventory-changed or a node that could not be"
     " looked at"
 )
-"""An unfinished run may have had a node on TimeLock, and the store lost its invalidation since."""
+"""An unfinished run may have put a node on TimeLock, and the store may have lost its invalidation since."""
 _AS_IT_WAS = {
     MIGRATE: f"{_STILL_ACTIVE}, and not that a node may migrate itself,{_NOTHING_LOST}",
     REPAIR: f"{_STILL_ACTIVE},{_NOTHING_LOST}",
@@ -56,7 +56,7 @@ _AS_IT_WAS = {
 
 
 def render(beside: Beside, run: Run, since: str, sha256: str) -> bytes:
-    """The file that lies in the configuration's place while the node is held."""
+    """The file that replaces the configuration while the node is held."""
     kept = beside.kept(sha256)
     return f"""{HOLD_FIRST_LINE}
 # The service {json.dumps(run.service)} is being moved between its embedded timestamps and TimeLock. A node that
@@ -83,7 +83,7 @@ def read_marker(beside: Beside) -> dict | None:
 
 
 def is_intact(beside: Beside, marker: dict) -> bool:
-    """Whether the hold lies where the configuration was, unchanged."""
+    """Whether the hold is in place and unchanged."""
     current = disk.read(beside.path)
     return current is not None and disk.sha256(current) == marker["hold_sha256"]
 
@@ -105,8 +105,10 @@ def require_intact(beside: Beside, marker: dict | None) -> dict:
 
 
 def keep(beside: Beside, data: bytes, ownership: disk.Ownership) -> str:
-    """Keep ``data`` by its hash, with the ``ownership`` of now; the name. Never overwrites other content: raises
-    Refusal config-changed on it."""
+    """Save ``data`` with ``ownership`` under a name made from its hash, and return that name.
+
+    Raises Refusal config-changed rather than overwrite different content.
+    """
     kept = beside.kept(disk.sha256(data))
     found = disk.read(kept)
     if found is not None and found != data:
@@ -168,10 +170,9 @@ def take(beside: Beside, run: Run, seen: dict, was_running: bool) -> None:
 
 
 def retake(beside: Beside, marker: dict, also: str | None) -> bool:
-    """Complete a hold that was cut short, or take back a switch that was: whether anything was done.
+    """Complete an interrupted hold, or undo an interrupted switch. Return whether anything changed.
 
-    The configuration may be the hold, the original, or the file with the hash ``also``; on anything else raises
-    Refusal hold-impossible.
+    Raises Refusal hold-impossible unless the configuration is the hold, the original, or has the hash ``also``.
     """
     current = disk.read(beside.path)
     if current is not None and disk.sha256(current) == marker["hold_sha256"]:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What there is to know of a node. Nothing here writes."""
+"""Gather facts about a node. Nothing here writes."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ def look(node: Node, library_paths: list[str], required_files: list[str]) -> dic
 
 
 def _require_commands(service: Service) -> None:
-    """Otherwise the first to miss one would be the run, with the node stopped and the store invalidated."""
+    """Check the commands now. Otherwise a missing one shows only with the node stopped and the store invalidated."""
     for option in ("start_command", "stop_command", "pid_file"):
         if not getattr(service, option):
             found = f"atlasdb_{option} is not set, and without it the service cannot be stopped, seen and started."
@@ -81,7 +81,7 @@ def _require_commands(service: Service) -> None:
         ("start_command", service.start_command),
         ("stop_command", service.stop_command),
     ):
-        # As it is run: in the root folder.
+        # Commands run in the root folder, so a relative path starts there.
         if not shutil.which(os.path.join("/", program) if "/" in program else program):
             # A command for a shell may begin with PASSWORD=secret.
             name = program.partition("=")[0]
@@ -90,15 +90,14 @@ def _require_commands(service: Service) -> None:
 
 
 def _holds(node: Node, marker: dict, seen: Look) -> bool:
-    """Whether the hold lies there unchanged; or was cut short before it was put there, while the service of before
-    runs."""
+    """Whether the hold is intact, or was interrupted before it was in place and the original service still runs."""
     if hold.is_intact(node.install, marker):
         return True
     return hold.is_original(node.install, marker) and bool(node.probe.of_before(seen.processes, marker["seen"]))
 
 
 def _embedded(node: Node) -> dict | None:
-    """The files that the node had before its last switch to TimeLock, as far as they are kept; None if none was."""
+    """The kept files from before the node's last switch to TimeLock; None if there was no such switch."""
     record = switching.read_record(node.install)
     if not record or not record.get("embedded"):
         return None

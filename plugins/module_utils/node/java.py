@@ -2,8 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a node's libraries and Java processes say: the version of AtlasDB, and the names of options that may change
-where its timestamps are, whatever its configuration file says. Only names leave the node: a value may be a password."""
+"""Read the AtlasDB version from a node's libraries, and option names from its Java processes.
+
+These options may override where the configuration file puts the timestamps. Only names leave the node: a value may be a
+password.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +23,7 @@ _NO_LIBRARY = ("-sources", "-javadoc", "-tests")
 def atlasdb_version(folders: list[str]) -> dict:
     """``{"version", "source"}``: of ``atlasdb-client-VERSION.jar``, else of any other ``atlasdb-*-VERSION.jar``.
 
-    Both are None where there is none, or where several versions lie together: then ``conflict`` lists them.
+    Both are None if there is no such jar, or if there are several versions, which ``conflict`` then lists.
     """
     client: dict[str, str] = {}
     others: dict[str, str] = {}
@@ -50,14 +53,14 @@ ELSEWHERE = {
     "socksProxyHost": "hosts",
     "sun.net.spi.nameservice": "hosts",
 }
-"""Options by which connections to a key-value service lead elsewhere, each with the option of ``kvs`` that says where.
+"""Java options that redirect connections to a key-value service, each with the ``kvs`` option that names the target.
 
-They are settings for every pool of connections to a database, other addresses for the names of hosts, and a proxy.
-``sun.net.spi.nameservice`` begins the names of several.
+They configure all database connection pools, override host name resolution, or set a proxy. ``sun.net.spi.nameservice``
+is the prefix of several options.
 """
 
-# Dropwizard puts the value of `dw.PATH` in the place of what the file has there; a service may have another prefix.
-# The blocks that are left out are Dropwizard's own, and AtlasDB is in none of them.
+# In Dropwizard, `dw.PATH` overrides the file's value at PATH; a service may use another prefix. The excluded blocks are
+# Dropwizard's own, and none contains AtlasDB.
 _MATTERING = re.compile(
     r"dw\.(?!(?:server|logging|metrics|admin|health)\b)|.*\b(?:keyValueService|timelockRuntime)\b|"
     + "|".join(re.escape(name) + r"\b" for name in ELSEWHERE),
@@ -68,8 +71,7 @@ _FILE = re.compile(r"(@|-XX:VMOptionsFile=)(.+)", re.DOTALL)
 
 
 def java_options(processes: Processes, pids: list[int]) -> list[str]:
-    """The names of those options among all that the processes ``pids`` have, on their command lines, in their
-    environment and in the files that either names."""
+    """The names of the relevant options of ``pids``, from command lines, environments and the files that these name."""
     return sorted({name for pid in pids for name in _options_of(processes, pid) if _MATTERING.match(name)})
 
 
@@ -79,7 +81,7 @@ def _options_of(processes: Processes, pid: int) -> set[str]:
     for variable in _VARIABLES:
         words += _split(environment.get(variable, ""))
     files = set()
-    for word in words:  # it grows by what the files hold
+    for word in words:  # the loop appends the options from each file
         named = _FILE.match(word)
         if named and named[2] not in files:
             files.add(named[2])
@@ -96,5 +98,5 @@ def _split(text: str, of_launcher: bool = False) -> list[str]:
     lexer.escapedquotes = "\"'"
     try:
         return list(lexer)
-    except ValueError:  # a quote without its end
+    except ValueError:  # an unclosed quote
         return text.split()

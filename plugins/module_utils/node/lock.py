@@ -22,11 +22,10 @@ _POLL_SECONDS = 0.05
 
 @contextlib.contextmanager
 def node_lock(beside: Beside, run_id: str, timeout: float) -> Iterator[None]:
-    """Hold the node's lock, and clear away what a killed module left half written.
+    """Hold the node's lock, and remove the half-written files of a killed module.
 
-    Waits up to ``timeout`` seconds, then raises Refusal operator-locked. The lock belongs to the open file: a
-    process that is stopped keeps it, one that is killed loses it, unless a command of a service manager that it
-    began still runs.
+    Waits up to ``timeout`` seconds, then raises Refusal operator-locked. The lock belongs to the open file, so a
+    suspended process keeps it. A killed process loses it, unless a service manager command that it started still runs.
     """
     descriptor = _acquire(beside, timeout)
     try:

@@ -15,7 +15,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Re
 
 
 def node_arguments() -> dict:
-    """Options that say which node it is."""
+    """Options that identify the node."""
     return {
         "path": {"type": "path", "required": True},
         "runtime_path": {"type": "path"},
@@ -58,8 +58,7 @@ def run_of(parameters: dict) -> Run:
 
 
 def run_module(module: AnsibleModule, work: Callable[[dict], None]) -> None:
-    """End the module with what ``work`` leaves in its result, also when it refuses: what was done before is then
-    told too."""
+    """Exit the module with the result that ``work`` fills in. A refusal also reports the work done before it."""
     result = {"changed": False}
     try:
         work(result)

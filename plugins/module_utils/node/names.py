@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Where the collection keeps its own files: beside the configuration file that they are about."""
+"""Names of the collection's own files, which are kept beside their configuration file."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ class Beside:
 
     @property
     def lock(self) -> str:
-        """Locked while a module with effects works; never removed, since a lock on a removed file guards nothing."""
+        """The file that a module with effects locks. It is never removed: a lock on a removed file guards nothing."""
         return self._prefix + "lock"
 
     @property
@@ -45,7 +45,7 @@ class Beside:
 
     @property
     def marker(self) -> str:
-        """There while the node is held."""
+        """The file that exists while the node is held."""
         return self._prefix + "held"
 
     @property
@@ -63,7 +63,7 @@ class Beside:
 
     @property
     def next(self) -> str:
-        """What is about to be renamed over the configuration file."""
+        """The file that is about to be renamed over the configuration file."""
         return self._prefix + "next"
 
     def kept(self, sha256: str) -> str:
@@ -72,9 +72,9 @@ class Beside:
 
     @staticmethod
     def unfinished(target: str) -> str:
-        """What is written before it is renamed to ``target``."""
+        """The temporary file that is written and then renamed to ``target``."""
         return target + ".new"
 
     def leftovers(self) -> list[str]:
-        """What a killed module may have left half written."""
+        """The files that a killed module may have left half written."""
         return sorted(glob.glob(glob.escape(self._prefix) + "*.new") + glob.glob(glob.escape(self.next)))

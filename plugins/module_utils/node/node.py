@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A node, as the four modules are told of it."""
+"""A node, built from the options of the four node modules."""
 
 from __future__ import annotations
 
@@ -20,8 +20,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Re
 
 @dataclass(frozen=True)
 class Node:
-    """One node of a service: its configuration file, the runtime one if it has one, its manager, and how to see
-    it."""
+    """One node of a service: its configuration file, optional runtime file, service manager and probe."""
 
     install: Beside
     runtime: Beside | None
@@ -52,6 +51,6 @@ def _beside(path: str, variable: str) -> Beside:
     if not os.path.isabs(path):
         raise Refusal("config-missing", f"{path!r} is not an absolute path.", do)
     if not path.isprintable():
-        # It would be more than one line of the hold, and of the unit's drop-in.
+        # Such a path could span several lines in the hold and in the unit's drop-in.
         raise Refusal("config-missing", f"{path!r} has characters that no path of a configuration has.", do)
     return Beside(os.path.normpath(path))

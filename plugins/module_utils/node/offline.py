@@ -22,13 +22,13 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Re
 _FIRST_POLL_SECONDS = 0.02
 _LAST_POLL_SECONDS = 0.25
 _KILLED_SECONDS = 10.0
-# A socket goes with its process; this is for the kernel's tidying up.
+# A socket closes with its process, but the kernel needs time to clean up.
 _PORT_SECONDS = 3.0
 _FIND_IT = "On the node, ss -tnp shows to root which process has them. Stop it, then run the playbook again."
 
 
 def would_change(node: Node, stop: bool) -> bool:
-    """Whether ``go_offline`` would hold or stop anything. Writes nothing; raises what it would refuse at once."""
+    """Whether ``go_offline`` would hold or stop anything. Raises the same early refusals, and writes nothing."""
     marker = hold.read_marker(node.install)
     _require_staged_fits(node, marker)
     look = node.probe.look(marker["seen"] if marker else None)
@@ -39,8 +39,8 @@ def would_change(node: Node, stop: bool) -> bool:
 def go_offline(node: Node, run: Run, progress: dict, stop: bool) -> None:
     """Hold the node if it is not held, and with ``stop`` stop its service if it runs and wait until it is gone.
 
-    Call under the node's lock. ``progress`` tells what has been done, also when Refusal is raised: ``changed``,
-    ``held``, ``seen`` (of before the hold) and ``noticed`` (sentences).
+    Call under the node's lock. ``progress`` records the work done, even if Refusal is raised: ``changed``, ``held``,
+    ``seen`` (the service before the hold) and ``noticed`` (sentences).
     """
     marker = hold.read_marker(node.install)
     _require_staged_fits(node, marker)
@@ -59,8 +59,10 @@ def go_offline(node: Node, run: Run, progress: dict, stop: bool) -> None:
 
 
 def _seen_before(node: Node, look: Look) -> tuple[dict, bool]:
-    """What is seen of the service now, and whether it runs. Of one that was held, given a new file and not started
-    since: what was seen before that hold."""
+    """A description of the service, and whether it runs.
+
+    If the node was held, given a new file and not started since, both date from before that hold.
+    """
     record = switching.read_record(node.install)
     done = (switching.SWITCHED, switching.REVERSED)
     if not look.running and record and record.get("seen") and switching.is_done(node.install, record, done, None):
@@ -69,7 +71,7 @@ def _seen_before(node: Node, look: Look) -> tuple[dict, bool]:
 
 
 def recall(node: Node, progress: dict) -> None:
-    """Tell of a node that is held what ``go_offline`` told. Changes nothing."""
+    """Fill ``progress`` for a held node as ``go_offline`` did. Changes nothing on the node."""
     marker = hold.read_marker(node.install)
     if marker is not None:
         progress.update(held=True, seen=marker["seen"])
@@ -94,9 +96,10 @@ def _take_again(node: Node, marker: dict, look: Look, progress: dict) -> None:
 
 
 def _stop(node: Node, seen: dict) -> None:
-    """Stop by the manager; what is left after half the time is asked to end, what is left in the end only killed
-    where the inventory says so. What the manager says is only told when /proc does not agree that the service is
-    gone.
+    """Stop the service through its manager.
+
+    Remaining processes get SIGTERM after half the timeout, and SIGKILL at the end if the inventory allows it. The
+    manager's output is reported only if /proc does not confirm that the service is gone.
     """
     service = node.service
     began = time.monotonic()
@@ -135,7 +138,7 @@ def _is_gone(node: Node, seen: dict, command: Command, deadline: float) -> bool:
 
 
 def _send(node: Node, seen: dict, number: signal.Signals) -> None:
-    """To each process of the service that lives."""
+    """Send the signal to each live process of the service."""
     for process in node.probe.look(seen).processes:
         with contextlib.suppress(ProcessLookupError):  # it ended meanwhile
             os.kill(process.pid, number)
@@ -151,7 +154,7 @@ def _still_running(node: Node, look: Look, more: str) -> Refusal:
 def prove(node: Node, store: Endpoints | None) -> list[dict]:
     """The proofs that the node is down and stays down. Raises Refusal. Changes nothing.
 
-    With ``store``, where the key-value service is, that nobody on the host is connected to it either.
+    With ``store``, the key-value service's endpoints, also prove that nothing on the host is connected to them.
     """
     marker = hold.require_intact(node.install, hold.read_marker(node.install))
     seen = marker["seen"]

@@ -20,19 +20,19 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Re
 _FIRST_POLL_SECONDS = 0.02
 _LAST_POLL_SECONDS = 0.25
 _LOOK_SECONDS = 1.0
-# What was told to end, and had not when its stop was given up, gets so many times as long again, if not too long: other
-# services of its wave may be down meanwhile.
+# A process that outlived its stop gets this multiple of the stop timeout to exit. The wait is capped, since other
+# services of the wave may be down meanwhile.
 _END_SHARE = 4
 _END_SECONDS = 60
-# A look is not free, and a service that has taken long so far may take a tenth longer to be seen.
+# Polling has a cost, so the pause grows to a tenth of the time waited so far.
 _POLL_SHARE = 0.1
-# So long may a service be without a process after its start command has ended, before it counts as ended.
+# A service counts as dead if it has no process for this long after its start command has ended.
 _GONE_SECONDS = 5.0
 _DONE = (switching.SWITCHED, switching.REVERSED)
 
 
 def require_handover(handover: dict, run: Run) -> None:
-    """Raise Refusal proof-missing unless the handover that was read back is of this very run."""
+    """Raise Refusal proof-missing unless the handover that was read back belongs to this run."""
     if not handover or str(handover.get("epoch")) != str(run.epoch) or handover.get("run_id") != run.run_id:
         raise Refusal(
             "proof-missing",
@@ -42,11 +42,10 @@ def require_handover(handover: dict, run: Run) -> None:
 
 
 def switch_in(node: Node, run: Run, effects: bool, looked_at: dict | None = None) -> bool:
-    """Put the staged files in place; whether that was still to do. ``effects``: False to look only, and refuse the
-    same.
+    """Put the staged files in place, and return whether that was needed.
 
-    Nothing is to do where files for TimeLock lie there already, whoever put them there: those ``looked_at``, by their
-    hashes.
+    Without ``effects``, only check, with the same refusals. ``looked_at`` has the hashes of TimeLock files that are in
+    place already; these need no switch, whoever put them there.
     """
     marker = hold.read_marker(node.install)
     if marker is None and looked_at is not None:
@@ -57,7 +56,7 @@ def switch_in(node: Node, run: Run, effects: bool, looked_at: dict | None = None
         return _clear(node, effects)
     about, runtime = switching.plan_switch(node, marker)
     if _await_end(node, marker, effects):
-        return switch_in(node, run, effects, looked_at)  # what was read may have changed meanwhile
+        return switch_in(node, run, effects, looked_at)  # the files may have changed during the wait
     if effects:
         switching.switch(node, run, marker, about, runtime)
         switching.clear(node)
@@ -65,9 +64,9 @@ def switch_in(node: Node, run: Run, effects: bool, looked_at: dict | None = None
 
 
 def put_back(node: Node, run: Run, effects: bool, kept: bool = False) -> bool:
-    """Put the kept file back in place; whether that was still to do. Nothing to do on a node that is not held.
+    """Restore the kept file, and return whether that was needed. A node that is not held needs nothing.
 
-    With ``kept`` it may be one for TimeLock: what was switched in before the node was held.
+    With ``kept``, the file may be a TimeLock configuration that was switched in before the hold.
     """
     marker = hold.read_marker(node.install)
     record = switching.read_record(node.install)
@@ -99,8 +98,7 @@ def put_back(node: Node, run: Run, effects: bool, kept: bool = False) -> bool:
 
 
 def prove_configured(node: Node) -> dict:
-    """The proof that what was switched in lies there, and that nothing of before lives. Raises Refusal. Changes
-    nothing."""
+    """Prove that the switched-in file is in place and no older process lives. Raises Refusal. Changes nothing."""
     record = switching.read_record(node.install)
     if hold.read_marker(node.install) or not switching.is_done(node.install, record, _DONE, None):
         raise Refusal("proof-missing", f"{node.install.path} is not what was switched in.", hold.AGAIN)
@@ -110,7 +108,7 @@ def prove_configured(node: Node) -> dict:
 
 
 def _require_as_looked_at(node: Node, looked_at: dict) -> None:
-    """Raise Refusal config-changed unless the files are those in which somebody has read that they are for TimeLock."""
+    """Raise Refusal config-changed unless the files are the ones that were found to be for TimeLock."""
     for beside, sha256 in ((node.install, looked_at["install"]), (node.runtime, looked_at["runtime"])):
         current = disk.read(beside.path) if beside is not None else None
         if (disk.sha256(current) if current is not None else None) != sha256:
@@ -128,8 +126,10 @@ def _clear(node: Node, effects: bool) -> bool:
 
 
 def _await_end(node: Node, marker: dict, effects: bool) -> bool:
-    """Wait until nothing of the service lives, and not without ``effects``; whether that took any time. Raises Refusal
-    node-still-running."""
+    """Wait until the service has no process, and return whether there was a wait.
+
+    Without ``effects``, check once. Raises Refusal node-still-running.
+    """
     patience = min(_END_SHARE * node.service.stop_timeout, _END_SECONDS)
     deadline = time.monotonic() + (patience if effects else 0)
     waited = False
@@ -155,7 +155,7 @@ def _pause(began: float) -> None:
 
 
 def wants_start(node: Node, state: str) -> bool:
-    """Whether the service is to run now: a node that was put back only if it ran before it was held."""
+    """Whether the service should run now. A node that was put back runs only if it ran before the hold."""
     record = switching.read_record(node.install)
     if state == "timelock":
         return True
@@ -163,9 +163,9 @@ def wants_start(node: Node, state: str) -> bool:
 
 
 class Starting:
-    """A node whose service is to serve.
+    """Starts a node's service and waits until it serves.
 
-    ``endpoints``: ``host:port`` of TimeLock, to one of which it must hold a connection; empty to ask for none.
+    The service must connect to one of ``endpoints`` (TimeLock's ``host:port``), unless the list is empty.
     """
 
     def __init__(self, node: Node, endpoints: list[str]):
@@ -173,11 +173,12 @@ class Starting:
         self._endpoints = endpoints
         self._since = switching.since(node)
         seen = (switching.read_record(node.install) or {}).get("seen") or {}
-        # A pid file may come late. A manager without one knows its processes, and what is like them may be another's.
+        # A pid file may appear late, so similar processes count too. A manager without pid files knows its processes,
+        # and a similar process may belong to another service.
         self._seen = seen if seen.get("pid_files") else None
 
     def is_needed(self) -> bool:
-        """Whether the service does not run. Raises Refusal node-still-running if it runs since before the switch."""
+        """Whether the service is down. Raises Refusal node-still-running if a process predates the switch."""
         look = self._node.probe.look(self._seen)
         old = self._older(look)
         if old:
@@ -192,18 +193,18 @@ class Starting:
         return [process.pid for process in look.processes if process.start < self._since]
 
     def start(self) -> Command:
-        """Begin the start. The command must be ended by ``await_service``."""
+        """Launch the start command. The caller must pass it to ``await_service``."""
         manager = self._node.manager
         manager.before_start()
         user = (self._seen or {}).get("user") if manager.starts_as_caller else None
         return Command(manager.start, manager.folder, keep_words=manager.start_ends, user=user)
 
     def await_service(self, command: Command | None) -> tuple[dict, float]:
-        """Wait until the service serves; the proof, and the moment (time.monotonic) before the look that it rests on.
+        """Wait until the service serves. Return the proof, and the time.monotonic from before the look behind it.
 
-        Raises Refusal node-unhealthy, or node-not-on-timelock if that alone is missing.
+        Raises Refusal node-unhealthy, or node-not-on-timelock if only the connection to TimeLock is missing.
         """
-        # Python's HTTP takes its time to load. The service has begun to start, and needs more.
+        # Python's HTTP client is slow to import, so it loads while the service starts, which takes longer.
         from ansible_collections.atlasdb.timelock.plugins.module_utils.node.health import health
 
         began = last_alive = time.monotonic()
@@ -230,7 +231,7 @@ class Starting:
                     command.leave()
                 raise self._refuse(missing, look, outcome)
             _pause(began)
-            # A look reads every process of the host, and so slows the service's start. Its health costs little.
+            # A look reads every process of the host, and so slows the service's start. A health check is cheap.
             while answer and not answer["ok"] and time.monotonic() < looked_at + _LOOK_SECONDS:
                 answer = health(self._node.service.health_url)
                 if not answer["ok"]:
@@ -245,7 +246,7 @@ class Starting:
         if self._older(look):
             return proof, ("node-unhealthy", "its process is older than its configuration")
         if not look.state.main | look.state.others:
-            # Seen by its likeness alone, which the next run may not know.
+            # The process was found only by its likeness, which the next run may not know.
             return proof, ("node-unhealthy", "its manager does not see its process")
         closed = sorted(set(self._node.service.ports) - set(listening))
         if closed:

@@ -16,7 +16,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node import progr
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import Processes
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
-# linux/fs.h, as on the architectures with the generic ioctl numbers; elsewhere the call fails and tells nothing.
+# From linux/fs.h, for architectures with the generic ioctl numbers. Elsewhere the call fails and gives no flags.
 _FS_IOC_GETFLAGS = 0x80086601
 _IMMUTABLE_OR_APPEND_ONLY = 0x10 | 0x20
 
@@ -80,9 +80,9 @@ _TIMEOUT_SECONDS = 10
 
 
 def unreadable(paths: list[str], user: dict | None) -> list[str]:
-    """Those of ``paths`` that are there, and that ``user``, as ``Processes.user`` tells one, cannot read.
+    """The existing ``paths`` that ``user`` (from ``Processes.user``) cannot read.
 
-    None where nobody knows who that is, or this login cannot tell: it is neither root nor that very user.
+    The list is empty if the user is unknown, or if this login is neither root nor that user and so cannot check.
     """
     if user is None or (os.geteuid() != 0 and Processes().user(os.getpid()) != user):
         return []
@@ -90,8 +90,8 @@ def unreadable(paths: list[str], user: dict | None) -> list[str]:
 
 
 def _is_shut(path: str, user: dict) -> bool:
-    """The kernel itself weighs modes, groups, access lists and each folder above."""
+    """Whether ``user`` cannot read ``path``. The kernel checks modes, groups, ACLs and parent folders."""
     try:
         return program.ask(["test", "-r", path], _TIMEOUT_SECONDS, user).status == 1
-    except OSError:  # it cannot be told
+    except OSError:  # the check could not run
         return False

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What can be seen of a service on its node."""
+"""Observe a service on its node."""
 
 from __future__ import annotations
 
@@ -25,8 +25,10 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.sockets impo
 
 @dataclass(frozen=True)
 class Look:
-    """One look: what the manager says, the living processes of the service, and then, when first asked for, all that is
-    seen of sockets. Raises Refusal probe-blind where those cannot be read."""
+    """A snapshot of the manager's state and the service's live processes.
+
+    Sockets are read on first use, which raises Refusal probe-blind if they cannot be read.
+    """
 
     state: State
     processes: list[Process]
@@ -39,7 +41,7 @@ class Look:
 
     @property
     def listening(self) -> list[int]:
-        """The option's ports that anybody listens on."""
+        """The configured ports that any process listens on."""
         return sorted({found.port for found in self.table.listening} & set(self.ports))
 
     @property
@@ -61,7 +63,7 @@ class Probe:
         self._sockets = sockets
 
     def look(self, remembered: dict | None) -> Look:
-        """Look once. Finds what the manager names, what that began, what was seen earlier, and what is just like it.
+        """Find the manager's processes, the remembered ones, those just like them, and all their descendants.
 
         Raises Refusal probe-blind if it cannot look.
         """
@@ -75,18 +77,20 @@ class Probe:
         return Look(state, [everything[pid] for pid in sorted(found)], self._service.ports, self._sockets.table)
 
     def is_older(self, look: Look, moment: float) -> bool:
-        """Whether every process that the manager names, or every one at all where it names none, started before
-        ``moment``, in seconds of the epoch; False where none runs."""
+        """Whether ``started_at`` is before ``moment`` (Unix time); False if no process runs."""
         started = self.started_at(look)
         return started is not None and started + GRAIN_SECONDS < moment
 
     def started_at(self, look: Look) -> float | None:
-        """When the last of these processes started, in seconds of the epoch; None where none runs."""
+        """The Unix time when the newest main process started; None if no process runs.
+
+        If the manager names no main process, all of the service's processes count.
+        """
         judged = [process for process in look.processes if process.pid in look.state.main] or look.processes
         return max((self._processes.started_at(process) for process in judged), default=None)
 
     def suspended(self, look: Look) -> list[int]:
-        """The pids that a signal has stopped: they end only once they go on, or are killed."""
+        """The pids that a signal has stopped. They exit only when resumed or killed."""
         return [pid for pid in look.pids if self._processes.is_suspended(pid)]
 
     def of_before(self, processes: list[Process], remembered: dict) -> list[Process]:
@@ -105,11 +109,11 @@ class Probe:
         return {pid for pid in everything if self._processes.likeness(pid) in likes} if likes else set()
 
     def sight(self, look: Look) -> dict:
-        """A look in JSON's types.
+        """A look as JSON data.
 
-        ``pids``: ``pid``, ``start`` (ticks after boot) and ``cmd0``; ``listening``: the option's ports that anybody
-        listens on; ``listening_own``: those that the service does; ``sockets``: its established ones, ``local`` and
-        ``remote``.
+        ``pids``: ``pid``, ``start`` (ticks after boot) and ``cmd0``; ``listening``: the configured ports that any
+        process listens on; ``listening_own``: those that the service listens on; ``sockets``: ``local`` and ``remote``
+        of the service's established sockets.
         """
         table, own = look.table, self._own(look)
         return {
@@ -123,11 +127,13 @@ class Probe:
         }
 
     def describe(self, look: Look) -> dict:
-        """What ``sight`` returns, and what is to be remembered: ``boot_id``, when each pid file was written,
-        ``likes``: what tells a process that is like the main one, started by whomever, ``user``: who the main one is
-        (None where none runs), ``connected``: where the service's connections lead that ``connected`` can see, and
-        ``suspended``: the pids that a signal has stopped, and ``listening_anywhere``: whether the service listens on
-        any port."""
+        """The result of ``sight``, plus ``boot_id`` and other facts to remember.
+
+        ``pid_files``: when each was written. ``likes``: fingerprints that match a copy of the main process, whoever
+        starts it. ``user``: the main process's user, or None if none runs. ``connected``: the remote ends of the
+        service's connections that the method ``connected`` can see. ``suspended``: the pids that a signal has stopped.
+        ``listening_anywhere``: whether the service listens on any port.
+        """
         table, own = look.table, self._own(look)
         main = sorted(look.state.main & set(look.pids))
         return {
@@ -142,11 +148,11 @@ class Probe:
         }
 
     def connected(self, endpoints: Endpoints) -> list[str]:
-        """Where the connections to ``endpoints`` lead, one for each, that anybody has in our own network namespace."""
+        """The remote end of each connection to ``endpoints`` in our network namespace, from any process."""
         return sorted(found.remote for found in self._sockets.table().established if found.remote in endpoints)
 
     def connected_others(self, look: Look) -> list[str]:
-        """Where the connections lead that others than the service have in our own network namespace."""
+        """The remote ends of the outgoing connections in our network namespace that are not the service's."""
         table, own = look.table, self._own(look)
         return sorted({found.remote for found in table.outgoing() if found.inode not in own})
 

@@ -2,10 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Processes, as /proc tells them (proc(5)).
+"""Processes, read from /proc (proc(5)).
 
-A number alone does not name a process: numbers are used again. A process is its number, its start (clock ticks after
-boot) and the boot.
+Pids are reused, so a process is identified by its pid, its start (clock ticks after boot) and the boot.
 """
 
 from __future__ import annotations
@@ -20,7 +19,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Re
 
 TICKS_PER_SECOND = os.sysconf("SC_CLK_TCK")
 GRAIN_SECONDS = 0.1
-"""The clocks of processes and of files are the kernel's ticks, a hundredth of a second at most."""
+"""Process and file times have the resolution of a kernel tick, which is at most a hundredth of a second."""
 _LONGEST_OPTIONS = 1 << 20
 
 
@@ -34,7 +33,7 @@ class Process:
 
 
 class Processes:
-    """What runs on this host. ``root`` is where proc(5) is mounted."""
+    """The processes of this host. ``root`` is where proc(5) is mounted."""
 
     def __init__(self, root: str = "/proc"):
         self._root = root
@@ -56,17 +55,16 @@ class Processes:
         return int(time.clock_gettime(time.CLOCK_BOOTTIME) * TICKS_PER_SECOND)
 
     def started_at(self, process: Process) -> float:
-        """The start by the wall clock, in seconds of the epoch; it moves when that clock is set."""
+        """The process's start as Unix time. The result shifts when the wall clock is set."""
         return time.time() - (time.clock_gettime(time.CLOCK_BOOTTIME) - process.start / TICKS_PER_SECOND)
 
     def ticks_at(self, moment: float) -> int:
-        """A moment of the wall clock, in seconds of the epoch, in the unit of Process.start: now at the latest. It
-        moves when that clock is set."""
+        """Convert a Unix time to the unit of Process.start, capped at now. Setting the wall clock shifts the result."""
         boot = time.clock_gettime(time.CLOCK_BOOTTIME)
         return int(min(boot, boot - (time.time() - moment) - GRAIN_SECONDS) * TICKS_PER_SECOND)
 
     def get(self, pid: int) -> Process | None:
-        """The process with this number if it lives. One that has ended and was not yet waited for does not live."""
+        """The live process with this pid, or None. A zombie does not count as live."""
         fields = self._fields(pid)
         if not fields or (fields[0] in "ZX" and len(self._threads(pid)) < 2):
             return None
@@ -77,7 +75,7 @@ class Processes:
         return self._fields(pid)[:1] in (["T"], ["t"])
 
     def _fields(self, pid: int) -> list[str]:
-        """What /proc/PID/stat says after the name, its state first; empty where the process has ended."""
+        """The fields of /proc/PID/stat after the name, state first; empty if the process has ended."""
         try:
             text = self._read(f"{pid}/stat").decode("utf-8", "replace")
         except OSError:
@@ -91,15 +89,15 @@ class Processes:
             return []
 
     def all(self) -> dict[int, Process]:
-        """Every living process, by its number."""
+        """Every live process, by pid."""
         return {process.pid: process for process in map(self.get, self.pids()) if process is not None}
 
     def pids(self) -> list[int]:
-        """The number of every process, zombies included."""
+        """The pid of every process, zombies included."""
         return [int(name) for name in os.listdir(self._root) if name.isdigit()]
 
     def in_cgroup(self, cgroup: str) -> set[int]:
-        """The numbers of all processes in this control group and those below it."""
+        """The pids in this control group and those below it."""
         return {pid for pid in self.pids() if self._is_in(pid, cgroup)}
 
     def _is_in(self, pid: int, cgroup: str) -> bool:
@@ -129,8 +127,7 @@ class Processes:
         return dict(entry.split("=", 1) for entry in entries if "=" in entry)
 
     def text_for(self, pid: int, path: str) -> str:
-        """The text of the file that a process calls ``path``, as far as options may be long; empty where there is
-        none."""
+        """The text of ``path`` as the process resolves it, up to _LONGEST_OPTIONS; empty if there is no such file."""
         seen_from = "root" if os.path.isabs(path) else "cwd"
         name = os.path.join(self._root, str(pid), seen_from, path.lstrip("/"))
         try:
@@ -143,13 +140,13 @@ class Processes:
         return (self.command_line(pid) or [""])[0]
 
     def user(self, pid: int) -> dict | None:
-        """Who a process is, in numbers: ``uid``, ``gid`` and ``groups``; None where it has ended."""
+        """The numeric ``uid``, ``gid`` and ``groups`` of a process; None if it has ended."""
         try:
             lines = self._read(f"{pid}/status").decode("utf-8", "replace").splitlines()
         except OSError:
             return None
         found = dict(line.split(":", 1) for line in lines)
-        # Of the user and the group these are the real, the effective, the saved and the file system's.
+        # Uid and Gid each list the real, effective, saved and file system id.
         return {
             "uid": int(found["Uid"].split()[1]),
             "gid": int(found["Gid"].split()[1]),
@@ -157,11 +154,11 @@ class Processes:
         }
 
     def working_folder(self, pid: int) -> str:
-        """Where it works; empty where that cannot be read."""
+        """The working directory; empty if it cannot be read."""
         return self._target(f"{pid}/cwd")
 
     def likeness(self, pid: int) -> str | None:
-        """Equal for two processes with the same arguments in the same folder; None where that cannot be told."""
+        """A fingerprint of the process's arguments and working directory; None if they cannot be read."""
         arguments = self.command_line(pid)
         folder = any(arguments) and self.working_folder(pid)
         if not folder:
@@ -169,8 +166,7 @@ class Processes:
         return hashlib.sha256("\0".join([folder, *arguments]).encode()).hexdigest()[:32]
 
     def touches(self, pid: int, folder: str) -> bool:
-        """Whether the process has anything to do with a folder: works there, was called with it, has a file open
-        there."""
+        """Whether the process works in ``folder``, names it on its command line, or has a file open there."""
         inside = folder.rstrip("/") + "/"
         names = [self.working_folder(pid) + "/", self._target(f"{pid}/exe")]
         try:
@@ -219,7 +215,7 @@ def _not_shown(what: str) -> Refusal:
 
 
 def descendants(pids: set[int], everything: dict[int, Process]) -> set[int]:
-    """``pids`` that live, with all that they began."""
+    """The live ``pids`` and all their descendants."""
     found = {pid for pid in pids if pid in everything}
     grown = True
     while grown:

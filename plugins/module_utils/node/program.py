@@ -2,8 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Programs as processes. ansible-test does not allow module_utils Python's own module for this, and the module's
-run_command knows neither a limit of time nor a session."""
+"""Run programs as child processes.
+
+ansible-test forbids Python's own module for this in module_utils, and run_command supports neither a timeout nor a new
+session.
+"""
 
 from __future__ import annotations
 
@@ -19,7 +22,7 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True)
 class Answer:
-    """How a program ended (as ``wait`` says), and what it wrote to its standard output and its standard error."""
+    """A program's exit status (from ``wait``), standard output and standard error."""
 
     status: int
     output: str
@@ -27,12 +30,12 @@ class Answer:
 
 
 def begin(arguments: list[str], folder: str, output: int, words: int, user: dict | None = None) -> int:
-    """Begin a program in ``folder``, in a session of its own; its process, which ``wait`` must end.
+    """Start a program in ``folder``, in a new session. Return its pid, which the caller must pass to ``wait``.
 
-    With a ``user``, as ``Processes.user`` tells one, it is run by that one where this is root.
+    If the caller is root, the program runs as ``user`` (from ``Processes.user``), if given.
 
-    It has nothing to read; ``output`` and ``words``, descriptors above 2, are its standard output and standard error,
-    and it inherits no others. Raises OSError, with what could not be used as its filename, if it cannot be run.
+    Standard input is empty. ``output`` and ``words``, descriptors above 2, become standard output and standard error;
+    no others are inherited. Raises OSError, with the unusable path as its filename, if the program cannot be run.
     """
     reader, writer = os.pipe()
     pid = os.fork()
@@ -43,7 +46,7 @@ def begin(arguments: list[str], folder: str, output: int, words: int, user: dict
             os._exit(127)
     os.close(writer)
     with open(reader, "rb") as failure:
-        told = failure.read()  # nothing, once the program runs: the other end is not inherited
+        told = failure.read()  # empty on success: exec closes the other end
     if told:
         wait(pid)
         number, filename = json.loads(told)
@@ -62,11 +65,11 @@ def _become(arguments: list[str], folder: str, output: int, words: int, failure:
         os.dup2(words, 2)
         for name in os.listdir("/proc/self/fd"):
             if int(name) > 2:
-                with contextlib.suppress(OSError):  # the one by which the folder was read
+                with contextlib.suppress(OSError):  # the descriptor that listdir used is closed
                     os.set_inheritable(int(name), False)
         for number in (signal.SIGPIPE, signal.SIGXFSZ):  # Python ignores them, and a program would inherit that
             signal.signal(number, signal.SIG_DFL)
-        os.umask(0o022)  # a service keeps it, and the login's may shut others out of what that writes
+        os.umask(0o022)  # a service inherits the umask, and the login's may shut others out of its files
         if user is not None:
             _become_user(user)
         os.execvp(arguments[0], arguments)
@@ -75,10 +78,10 @@ def _become(arguments: list[str], folder: str, output: int, words: int, failure:
 
 
 def _become_user(user: dict) -> None:
-    """Go on as ``user``, with its home and name in the environment. Only root can, and has to where that is another."""
+    """Switch to ``user``, and set its home and name in the environment. Only root switches, and only to non-root."""
     if os.geteuid() != 0 or user["uid"] == 0:
         return
-    with contextlib.suppress(KeyError):  # it may be a number without a name
+    with contextlib.suppress(KeyError):  # the uid may have no passwd entry
         entry = pwd.getpwuid(user["uid"])
         os.environ.update(HOME=entry.pw_dir, USER=entry.pw_name, LOGNAME=entry.pw_name)
     os.setgroups(user["groups"])
@@ -87,14 +90,17 @@ def _become_user(user: dict) -> None:
 
 
 def wait(pid: int) -> int:
-    """The exit status of a process that ``begin`` began, once it has ended; the negative signal that ended it."""
+    """Wait for a process from ``begin``. Return its exit status, or the negated signal that killed it."""
     status = os.waitpid(pid, 0)[1]
     return os.WEXITSTATUS(status) if os.WIFEXITED(status) else -os.WTERMSIG(status)
 
 
 def ask(arguments: list[str], seconds: float, user: dict | None = None) -> Answer:
-    """Run a program for what it says, as ``begin`` does. Raises OSError as that, and TimeoutError if it has not said
-    all after ``seconds``; then it is ended."""
+    """Run a program with ``begin``, and capture its output.
+
+    Raises OSError as ``begin`` does. Kills the program and raises TimeoutError if its output has not ended after
+    ``seconds``.
+    """
     deadline = time.monotonic() + seconds
     with contextlib.ExitStack() as readers:
         with contextlib.ExitStack() as writers:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the inventory says of a node's service."""
+"""The inventory's settings for a node's service."""
 
 from __future__ import annotations
 
@@ -30,8 +30,10 @@ class Service:
 
     @classmethod
     def from_options(cls, name: str, options: dict) -> Service:
-        """From a module's option ``service``. Raises Refusal probe-blind on a command that cannot be split, and on what
-        the system takes for no name."""
+        """Build from a module's option ``service``.
+
+        Raises Refusal probe-blind if a command cannot be split, or if a name or command contains NUL.
+        """
         for option in ("unit", "start_command", "stop_command", "pid_file"):
             if "\0" in (options[option] or ""):
                 found = f"The service's {option} {options[option]!r} holds a character NUL."
@@ -54,6 +56,6 @@ class Service:
 def _split(option: str, options: dict) -> list[str]:
     try:
         return shlex.split(options[option] or "")
-    except ValueError as error:  # the command itself is not told: a password may be among its arguments
+    except ValueError as error:  # the message omits the command, whose arguments may include a password
         found = f"The service's {option} cannot be split into arguments: {error}."
         raise Refusal("probe-blind", found, f"Correct the quotes in atlasdb_{option}.") from None

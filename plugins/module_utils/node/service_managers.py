@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a service manager is to the collection, and each that it knows."""
+"""The service manager interface and its implementations."""
 
 from __future__ import annotations
 
@@ -20,11 +20,11 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Re
 
 @dataclass(frozen=True)
 class State:
-    """What a manager says, to be believed only as far as /proc agrees.
+    """A service's state according to its manager, trusted only as far as /proc agrees.
 
-    ``words``: for people. ``main``: numbers of the processes that it calls the service's. ``others``: of those that
-    it counts as belonging to them. ``active``: it would have something to stop. ``coming``: it is about to start the
-    service by itself. ``pid_files``: when each was written (ns), by its name.
+    ``words``: text for people. ``main``: the service's main pids. ``others``: the pids that belong with them.
+    ``active``: the manager has something to stop. ``coming``: the manager is about to start the service by itself.
+    ``pid_files``: when each was written (ns), by name.
     """
 
     words: str
@@ -38,9 +38,9 @@ class State:
 class Manager:
     """One service, as its manager sees it.
 
-    ``start`` and ``stop`` are argument lists, run in ``folder``; ``start_ends`` says whether nothing of ``start``
-    stays behind as part of the service, so that its words can be kept; ``starts_as_caller`` whether the service is run
-    by whoever calls ``start``.
+    ``start`` and ``stop`` are argument lists, run in ``folder``. ``start_ends``: ``start`` leaves no process behind as
+    part of the service, so its output can be captured. ``starts_as_caller``: the service runs as the user who calls
+    ``start``.
     """
 
     start: list[str]
@@ -50,38 +50,41 @@ class Manager:
     starts_as_caller = False
 
     def state(self, remembered: dict | None) -> State:
-        """``remembered``: what was seen of the service earlier, or None. Raises Refusal probe-blind if it cannot
-        look."""
+        """The service's state. Raises Refusal probe-blind if it cannot be read.
+
+        ``remembered`` is an earlier description of the service, or None.
+        """
         raise NotImplementedError
 
     def after_stop(self) -> dict:
-        """What is to be known before the service is stopped: ``why_not_startable``, why it could not be started again
-        then, as ``found`` and ``do`` of a refusal, or None; and ``stops_along``, the services that its manager stops
-        with it, and does not start with it."""
+        """Predict the consequences of stopping the service.
+
+        ``why_not_startable``: a refusal's ``found`` and ``do`` if it could not be started again, else None.
+        ``stops_along``: the services that the manager stops with it but does not start with it.
+        """
         return {"why_not_startable": None, "stops_along": []}
 
     def has_barrier(self, marker: str) -> bool:
-        """Whether the manager itself would refuse to start the service while ``marker`` exists, or cannot be told
-        to."""
+        """Whether the manager refuses to start the service while ``marker`` exists; True if it has no such feature."""
         return True
 
     def install_barrier(self, marker: str) -> None:
-        """Tell it to. Raises Refusal config-not-writable."""
+        """Make the manager refuse a start while ``marker`` exists. Raises Refusal config-not-writable."""
 
     def remove_barrier(self) -> bool:
-        """Take that back; whether there was anything to."""
+        """Remove the barrier, and return whether there was one."""
         return False
 
     def before_start(self) -> None:
-        """Clear away what would keep the service from being started, as ``state`` found it last."""
+        """Clear any obstacle to a start that the last call of ``state`` found."""
 
 
-# Between a process's start and its file there is time, never the other way round; this is for the clocks' grain.
+# A process always starts before its pid file is written. This margin only covers the clocks' resolution.
 _GRAIN_SECONDS = 2
 
 
 def state_of(paths: list[str], folder: str, processes: Processes, remembered: dict | None) -> State:
-    """What these pid files say. ``folder``: a folder that the service, and hardly anything else, has to do with."""
+    """The state according to these pid files. ``folder`` is used by the service and by hardly anything else."""
     main, words, written = set(), [], {}
     for path in paths:
         try:
@@ -108,23 +111,23 @@ def state_of(paths: list[str], folder: str, processes: Processes, remembered: di
 
 
 def _is_another(process: Process, written: int, remembered: dict | None, path: str) -> bool:
-    """Since we saw it last, the file was not written, but its number has passed to a process that started later."""
+    """Whether the pid file is unchanged since the last look, but a newer process has reused its pid."""
     if remembered is None or remembered["pid_files"].get(path) != written:
         return False
     return any(seen["pid"] == process.pid and seen["start"] < process.start for seen in remembered["pids"])
 
 
 def _is_stale(process: Process, written: int, folder: str, processes: Processes) -> bool:
-    """By the clock the process is younger than its file, and has nothing to do with the service.
+    """Whether the process is newer than its pid file, and unrelated to the service.
 
-    The clock alone does not do: it may have been set since, and would then hide a living process.
+    The times alone are not enough: the clock may have been set since, which would hide a live process.
     """
     younger = processes.started_at(process) > written / 1e9 + _GRAIN_SECONDS
     return younger and not processes.touches(process.pid, folder)
 
 
 _OF_A_SHELL = re.compile(r"(&&?|\|\|?|<)|\w+(;)|[0-9&]?(>)\S*|(\$\(|`)\S*")
-"""An argument that only a shell understands. The one group that matches is its sign."""
+"""An argument that only a shell understands. The one group that matches captures the operator."""
 
 
 class PidCommand(Manager):
@@ -195,13 +198,13 @@ UNIT_FOLDER = "/etc/systemd/system"
 _DROP_IN = "atlasdb-timelock-hold.conf"
 _SYSTEMCTL = ["systemctl", "--no-pager", "--no-ask-password"]
 _TIMEOUT_SECONDS = 30
-# What systemd.unit(5) allows; a name that began with a dash would be an option of systemctl.
+# The names that systemd.unit(5) allows, without a leading dash, which systemctl would read as an option.
 _UNIT = re.compile(r"[A-Za-z0-9:_.@\\][A-Za-z0-9:_.@\\-]*")
 _OTHER_KINDS = (
     ".automount", ".device", ".mount", ".path", ".scope", ".slice", ".socket", ".swap", ".target", ".timer",
 )  # fmt: skip
 _PROPERTIES = "LoadState,ActiveState,SubState,MainPID,ControlGroup,FragmentPath,DropInPaths"
-# Of a unit: those that stop when it does, and those that start when it does.
+# These properties list the units that stop, or start, together with a unit.
 _STOP_ALONG = ("RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf", "PropagatesStopTo")
 _START_ALONG = ("Requires", "BindsTo", "Wants", "Upholds")
 _LISTED = re.compile(r'"((?:[^"\\]|\\.)*)"|(\S+)')
@@ -246,7 +249,7 @@ class Systemd(Manager):
         )
 
     def after_stop(self) -> dict:
-        # An older systemd leaves out what it does not know.
+        # An older systemd omits the properties that it does not know.
         found = self._show(",".join(("LoadState", "CanStart", "Transient", *_STOP_ALONG, *_START_ALONG)))
         why_not = None
         if found.get("Transient") == "yes":
@@ -290,7 +293,7 @@ class Systemd(Manager):
 
     def before_start(self) -> None:
         if self._failed:
-            # It may have reached its start limit. Where this is refused, the start itself says what is wrong.
+            # The unit may have reached its start limit. If the reset fails, the start reports the problem.
             with contextlib.suppress(Refusal):
                 self._call("reset-failed", self._unit)
 
@@ -313,7 +316,7 @@ class Systemd(Manager):
 
     def remove_barrier(self) -> bool:
         removed = disk.discard(self._drop_in)
-        with contextlib.suppress(OSError):  # other drop-ins lie there
+        with contextlib.suppress(OSError):  # the folder has other drop-ins
             disk.remove_folder(os.path.dirname(self._drop_in))
         if self._drop_in in _listed(self._show(), "DropInPaths"):
             self._call("daemon-reload")
@@ -323,7 +326,8 @@ class Systemd(Manager):
 def _listed(found: dict[str, str], name: str) -> list[str]:
     """The elements of a property that is a list.
 
-    One that has a backslash, as escaped names of units do, is quoted. Some older systemctl write its code instead.
+    systemctl quotes an element with a backslash, such as an escaped unit name. Some older versions write the
+    backslash's character code instead.
     """
     elements = _LISTED.findall(found.get(name, ""))
     return [re.sub(r"\\(.)", r"\1", quoted) or plain.replace(r"\x5c", "\\") for quoted, plain in elements]

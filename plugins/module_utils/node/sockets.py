@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""TCP sockets, as /proc/net/tcp and /proc/net/tcp6 tell them (proc(5)), and who is connected to this host's servers."""
+"""TCP sockets from /proc/net/tcp and /proc/net/tcp6 (proc(5)), and the clients of this host's servers."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _LISTEN = "0A"
 
 @dataclass(frozen=True)
 class Socket:
-    """``local`` and ``remote`` are written ``ip:port``, IPv6 in brackets, IPv4 in IPv6 as IPv4."""
+    """``local`` and ``remote`` are ``ip:port``, with IPv6 in brackets and IPv4-mapped addresses as IPv4."""
 
     local: str
     remote: str
@@ -39,7 +39,7 @@ class Table:
     established: list[Socket]
 
     def outgoing(self) -> list[Socket]:
-        """The established ones that nothing which listens here took in."""
+        """The established sockets that no local listener accepted."""
         listening = {found.local for found in self.listening}
         return [
             found
@@ -53,7 +53,7 @@ class Table:
 
 
 class Sockets:
-    """What proc(5), mounted at ``root``, tells of TCP sockets.
+    """Reads TCP sockets from proc(5), mounted at ``root``.
 
     The kernel walks through its whole table for each reading, which takes it some ten milliseconds.
     """
@@ -74,7 +74,7 @@ class Sockets:
         try:
             return os.readlink(os.path.join(self._root, pid, "ns/net"))
         except OSError:
-            return None  # it has ended, or is not ours to look at
+            return None  # the process has ended, or access is denied
 
     def addresses(self) -> list[str]:
         """The addresses that our own network namespace has, without those of the loopback interface's network."""
@@ -104,8 +104,7 @@ class Sockets:
 
 
 def parse(text: str) -> list[tuple[str, Socket]]:
-    """The sockets that listen or are established, by the text of /proc/net/tcp or tcp6, each with its state (two
-    hexadecimal digits)."""
+    """Parse /proc/net/tcp or tcp6 into listening and established sockets, each with its state (two hex digits)."""
     found = []
     for line in text.splitlines()[1:]:
         fields = line.split()
@@ -118,7 +117,7 @@ def parse(text: str) -> list[tuple[str, Socket]]:
 
 
 def own_ipv4(text: str) -> set[str]:
-    """The addresses of the host by the text of /proc/net/fib_trie."""
+    """Parse the host's addresses from /proc/net/fib_trie."""
     found = set()
     address = ""
     for line in text.splitlines():
@@ -131,7 +130,7 @@ def own_ipv4(text: str) -> set[str]:
 
 
 def own_ipv6(text: str) -> set[str]:
-    """The addresses of the host by the text of /proc/net/if_inet6."""
+    """Parse the host's addresses from /proc/net/if_inet6."""
     return {ipaddress.IPv6Address(int(line.split()[0], 16)).compressed for line in text.splitlines()}
 
 
@@ -144,7 +143,7 @@ def _address(text: str) -> tuple[str, int]:
 
 
 def endpoint(address: str, port: int) -> str:
-    """``ip:port`` in one spelling."""
+    """``ip:port`` in canonical form."""
     return f"{_spelling(address)}:{port}"
 
 
@@ -175,29 +174,30 @@ _POLL_SECONDS = 0.1
 
 
 class Waiting:
-    """How long to wait, in seconds, and for whom not: ``known`` clients, and those of other local ``addresses``.
+    """Which connections to wait for, and for how many seconds.
 
-    Without ``addresses`` all local ones count.
+    Connections from ``known`` clients are ignored. If ``addresses`` are given, only connections to these local
+    addresses count.
     """
 
     def __init__(self, seconds: float, known: list, addresses: list):
-        """Raises ValueError for an address that is none."""
+        """Raises ValueError for an invalid address."""
         self.seconds = seconds
         self._known = AddressSet(known)
         self._everywhere = not addresses
         self._addresses = AddressSet(addresses)
 
     def is_for(self, connection: Socket) -> bool:
-        """Whether this one is waited for."""
+        """Whether to wait for this connection to close."""
         local, remote = split(connection.local)[0], split(connection.remote)[0]
         return remote not in self._known and (self._everywhere or local in self._addresses)
 
 
 def look(sockets: Sockets, ports: list[int], waiting: Waiting) -> tuple[dict, float]:
-    """One look, and the moment (time.monotonic) before it. Waits while anybody is left who is waited for.
+    """Wait for connections to close as ``waiting`` says. Return the last look, and the time.monotonic before it.
 
-    ``sockets``: the established ones with a local port of ``ports`` (any port that is listened on where there are
-    none); ``listening``: the local ends of those that listen on them; ``addresses``: the host's own.
+    ``sockets``: the established sockets on the local ``ports`` (on any listening port if ``ports`` is empty);
+    ``listening``: the local ends of the listeners on those ports; ``addresses``: the host's addresses.
     """
     deadline = time.monotonic() + waiting.seconds
     while True:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The new configuration, laid beside the old one before the outage and bound to the hash of what it was made from."""
+"""Stage the new configuration beside the old one before the outage, tied to the hash of its source."""
 
 from __future__ import annotations
 
@@ -19,15 +19,14 @@ _KEYS = ("source_sha256", "sha256", "epoch", "run_id", "mode", "uid", "gid", "wi
 
 @dataclass(frozen=True)
 class Source:
-    """What a staged file is made from: the ``sha256`` of the configuration, or of the one kept while the node is
-    held."""
+    """The source of a staged file: the configuration, or the kept original while the node is held."""
 
     sha256: str
     ownership: disk.Ownership
 
 
 def source_of(beside: Beside, marker: dict | None) -> Source:
-    """The source that a staged file must be made from now. ``marker`` only for the file that is held."""
+    """The source that a staged file must be made from now. Pass ``marker`` only for the held file."""
     if marker is not None:
         return Source(marker["sha256"], disk.Ownership(marker["mode"], marker["uid"], marker["gid"]))
     require_plain(beside.path)
@@ -38,7 +37,7 @@ def source_of(beside: Beside, marker: dict | None) -> Source:
 
 
 def read_about(beside: Beside) -> dict | None:
-    """What is known of the staged file; None if nothing is staged."""
+    """The note of the staged file; None if nothing is staged."""
     return disk.read_json(beside.staged_about, _KEYS)
 
 
@@ -46,12 +45,13 @@ def plan(
     beside: Beside, run: Run, content: bytes, expected_source: str, marker: dict | None, with_runtime: str | None,
     embedded: bool = False, from_timelock: bool = False,
 ) -> dict:
-    """What staging would note down. ``with_runtime``: hash of the runtime file that belongs to it, or None;
-    ``embedded``: whether it is one for embedded timestamps; ``from_timelock``: whether its source is one for TimeLock.
+    """The note that staging would write.
 
-    A file that was switched in already keeps its note: the note knows what to put back.
+    ``with_runtime``: the hash of the matching runtime file, or None. ``embedded``: the new file is for embedded
+    timestamps. ``from_timelock``: its source is for TimeLock.
 
-    Raises Refusal config-changed if the source is not ``expected_source``.
+    A file that was switched in already keeps its note, which records what to put back. Raises Refusal config-changed if
+    the source is not ``expected_source``.
     """
     about = {"with_runtime": with_runtime, "embedded": embedded, "from_timelock": from_timelock}
     source = source_of(beside, marker)
@@ -84,13 +84,13 @@ def stage(beside: Beside, about: dict, content: bytes) -> None:
 
 
 def unstage(beside: Beside) -> bool:
-    """Remove what is staged; whether anything was."""
+    """Remove the staged file and its note, and return whether either existed."""
     about = disk.discard(beside.staged_about)
     return disk.discard(beside.staged) or about
 
 
 def require_source_unchanged(beside: Beside, marker: dict | None) -> None:
-    """Raise Refusal config-changed if a file is staged and was made from something else than what is there now."""
+    """Raise Refusal config-changed if a file is staged and its source has changed since."""
     about = read_about(beside)
     if about is None:
         return

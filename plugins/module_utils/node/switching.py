@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What lies in the configuration's place afterwards: the staged file, or the kept one again."""
+"""Replace the hold with the staged file, or with the kept original."""
 
 from __future__ import annotations
 
@@ -21,16 +21,20 @@ _KEYS = ("how", "sha256", "hold_sha256", "service", "epoch", "run_id", "boot_id"
 
 
 def read_record(beside: Beside) -> dict | None:
-    """What was done last: ``how`` (switched to TimeLock, reversed from it, put back), ``sha256`` of what lies there
-    since, ``boot_id`` and ``ticks`` of that moment (clock ticks after boot), ``hold_sha256`` of the hold that it ended,
-    ``was_running`` and ``seen`` of before that hold, ``embedded`` (hashes of the files before the last switch to
-    TimeLock), and the run; None if nothing ever was."""
+    """The record of the last switch and its run; None if there was none.
+
+    ``how``: switched to TimeLock, reversed from it, or put back. ``sha256``: the file put in place. ``boot_id`` and
+    ``ticks`` (clock ticks after boot): when. ``hold_sha256``: the hold that it ended. ``was_running`` and ``seen``: the
+    service before that hold. ``embedded``: hashes of the files before the last switch to TimeLock.
+    """
     return disk.read_json(beside.switched, _KEYS)
 
 
 def is_done(beside: Beside, record: dict | None, how: tuple[str, ...], marker: dict | None) -> bool:
-    """Whether one of ``how`` was done last and is what lies there now. With a ``marker``: whether it was done since
-    that hold began."""
+    """Whether the last switch is one of ``how`` and its file is still in place.
+
+    With a ``marker``, the switch must also have happened since that hold began.
+    """
     if record is None or record["how"] not in how:
         return False
     if marker is not None and record["hold_sha256"] != marker["hold_sha256"]:
@@ -40,10 +44,9 @@ def is_done(beside: Beside, record: dict | None, how: tuple[str, ...], marker: d
 
 
 def since(node: Node) -> int:
-    """The moment since which the node has what it is to run with, in ticks of this boot: before everything if it was an
-    earlier one.
+    """When the node got its current configuration, in ticks of this boot; at most 0 if that was in an earlier boot.
 
-    That of its switch. Files that are not what was switched in came there when they were last changed.
+    This is the time of the switch or, if the files are not the switched-in ones, of their last change.
     """
     record = read_record(node.install)
     if is_done(node.install, record, (SWITCHED, REVERSED, PUT_BACK), None):
@@ -53,7 +56,7 @@ def since(node: Node) -> int:
 
 
 def plan_switch(node: Node, marker: dict | None) -> tuple[dict, dict | None]:
-    """Look whether the staged files can be switched in; their notes. Raises Refusal if not."""
+    """The notes of the staged files. Raises Refusal if the files cannot be switched in."""
     if marker is None:
         raise Refusal("proof-missing", f"The node is not held: there is no {node.install.marker}.", hold.AGAIN)
     hold.require_intact(node.install, marker)
@@ -100,7 +103,7 @@ def switch(node: Node, run: Run, marker: dict, about: dict, runtime: dict | None
 
 
 def put_back(node: Node, run: Run, marker: dict) -> None:
-    """The kept file replaces the hold, and the kept runtime file the new one if that was switched in already."""
+    """Replace the hold with the kept file. Restore the runtime file too, if the new one was switched in already."""
     original = hold.read_kept(node.install, marker["sha256"])
     runtime = staging.read_about(node.runtime) if node.runtime is not None else None
     if runtime is not None and runtime["sha256"] != runtime["source_sha256"]:
@@ -133,7 +136,7 @@ def _record(node: Node, run: Run, how: str, about: dict, marker: dict) -> None:
 
 
 def is_clear(node: Node) -> bool:
-    """Whether nothing is there that only a handover needs."""
+    """Whether the handover's temporary files are all gone."""
     names = [node.install.marker, node.install.staged, node.install.staged_about]
     if node.runtime is not None:
         names += [node.runtime.staged, node.runtime.staged_about]
@@ -141,8 +144,10 @@ def is_clear(node: Node) -> bool:
 
 
 def clear(node: Node) -> bool:
-    """Remove what only a handover needs; whether there was any. The marker goes last: until then a rerun comes here
-    again."""
+    """Remove the handover's temporary files, and return whether there were any.
+
+    The marker goes last, so that a rerun finishes an interrupted cleanup.
+    """
     runtime = staging.unstage(node.runtime) if node.runtime is not None else False
     install = staging.unstage(node.install)
     barrier = node.manager.remove_barrier()

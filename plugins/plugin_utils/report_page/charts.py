@@ -19,7 +19,7 @@ except ImportError:
     pygal = None
 
 WIDTHS = {"wide": 860, "narrow": 340}
-"""For a desktop or paper, and for a phone: text in a picture does not grow by itself."""
+"""Chart widths for desktop or paper, and for a phone: text in an image does not resize by itself."""
 
 _SVG = "{http://www.w3.org/2000/svg}"
 _LEFT_OUT = ("comment", "defs", "desc", "script", "style", "title")
@@ -29,8 +29,8 @@ _SERIES = ((BOUND, "bound in the store"), (BACKUP, "bound kept at the invalidati
 def charts(end: dict, titles: dict) -> list:
     """The charts as SVG for each of WIDTHS: dictionaries with ``width``, ``numbers`` (or None) and ``steps``.
 
-    ``end`` is that of a report's service, ``titles`` the names of its steps. Empty where there is nothing to show, or
-    no pygal to draw it with.
+    ``end`` comes from a service in the report, and ``titles`` names its steps. The list is empty if there is nothing to
+    show or pygal is missing.
     """
     if pygal is None or not end["steps"]:
         return []
@@ -42,7 +42,7 @@ def charts(end: dict, titles: dict) -> list:
 
 
 def _zero(steps: list) -> datetime:
-    """When the outage began; in a run that did not get there, when it began."""
+    """The start of the outage, or of the run if it stopped no node."""
     stops = [step for step in steps if step["step"] in STOPS]
     return datetime.fromisoformat((stops or steps)[0]["began"])
 
@@ -107,14 +107,14 @@ def _chart(width: int, height: int, steps: list, zero: datetime):
 
 
 def _round_seconds(left: float, right: float, count: int) -> list:
-    """At most about ``count`` round moments between the two."""
+    """Up to about ``count`` round tick values between ``left`` and ``right``."""
     wide = 10 ** math.floor(math.log10((right - left) / count))
     pause = next(wide * factor for factor in (1, 2, 5, 10) if (right - left) / (wide * factor) <= count)
     return [number * pause for number in range(math.ceil(left / pause), math.floor(right / pause) + 1)]
 
 
 def _staircase(points: list) -> list:
-    """A bound stays where it is until it is moved; all that is known is that it was moved between two looks."""
+    """The points as a staircase: a bound is constant until it moves, at an unknown time between two looks."""
     stairs: list = []
     for x, number in points:
         if stairs and stairs[-1][1] != number:
@@ -129,7 +129,7 @@ def _squeezed(distance: int) -> float:
 
 
 def _ticks(distances: list) -> list:
-    """Zero, and powers of a thousand as far as there is something."""
+    """Zero, and the powers of a thousand that the distances reach."""
     powers = [1000**power for power in range(1, 7)]
     above = [power for power in powers if power <= 10 * max(distances)]
     below = [-power for power in powers if -power >= 10 * min(distances)]
@@ -141,7 +141,7 @@ def _distance(distance: int, name: str) -> str:
 
 
 def _drawn(chart, title: str) -> str:
-    """The chart as SVG that takes its looks from the page, and holds no program."""
+    """The chart as SVG without scripts, styled by the page."""
     root = chart.render_tree()
     for parent in list(root.iter()):
         for child in list(parent):

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The report of a run as one page of HTML that needs nothing else."""
+"""The report of a run as one self-contained HTML page."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ _TONES = {**dict.fromkeys(_DONE, "good"), verdict.FAILED: "bad", "refused": "bad
 
 
 def page(report: dict) -> str:
-    """The page of ``report``, a document of that kind. All that the run found or was told is escaped."""
+    """Render the document ``report`` as HTML. All of the run's findings and inputs are escaped."""
     environment = Environment(
         loader=FileSystemLoader(Path(__file__).parent), autoescape=True, undefined=StrictUndefined, trim_blocks=True
     )

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a report says of a service, for somebody who was not there."""
+"""The report's text about a service, for a reader who did not see the run."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ def key_numbers(service: dict, way_back: bool) -> list:
     end = service["end"]
     if way_back:
         said = None if service["highest_proved"] else service["highest_issued"]
-        # What an operator has typed may be no number, and was refused then.
+        # The operator's input may not be a number, in which case it was refused.
         given_out = end["fresh_before_start"] or (said if said and said.isdecimal() else None)
         return [("Bound made live", grouped(end["restored_to"])), ("Last from TimeLock", grouped(given_out))]
     return [("TS", grouped(end["ts"])), ("First timestamp after", grouped(_first_after(end)))]
@@ -91,7 +91,7 @@ def _of_offline(service: dict) -> list:
 
 
 def _proved(end: dict, kind: str) -> set:
-    """The nodes of which there is such a proof; one of absence counts only if the same probe had seen them."""
+    """The nodes with a proof of this kind. A proof of absence counts only if the same probe saw the node before."""
     return {proof["node"] for proof in end["proofs"] if proof["kind"] == kind and proof.get("seen_before", True)}
 
 
@@ -131,7 +131,7 @@ def _of_the_end(service: dict) -> list:
 
 
 def _found_serving(end: dict) -> set:
-    """The nodes that were to serve and did, as an earlier run had left them."""
+    """The nodes that an earlier run had left serving, and that needed no start."""
     return {proof["node"] for proof in end["proofs"] if proof["kind"] == "serving" and not _was_started(proof)}
 
 
@@ -143,7 +143,7 @@ _TO_BE = {REVERSE: "brought back", RENAME: "renamed"}
 
 
 def caption(service: dict) -> str:
-    """What the chart of the numbers shows of the two sides, as far as the run came to it."""
+    """The caption of the timestamp chart, about the old and new source; empty if the run did not get that far."""
     end = service["end"]
     if service["todo"] == REVERSE:
         above = "All that TimeLock gave out is below the bound that was made live; all that is taken now is above."
@@ -166,7 +166,7 @@ _ACCEPTED_AT = {REVERSE: "restoring of the bound", RENAME: "start on the new nam
 
 
 def noted(service: dict) -> list:
-    """What else the plan says of the service."""
+    """The plan's other notes on the service."""
     return [note for note in service["notes"] if not note.startswith(ACCEPTED)]
 
 
@@ -214,7 +214,7 @@ def _where(proof: dict) -> dict:
 
 
 def _moving(service: dict) -> list:
-    """That the first node takes its timestamps from where it should: another number in the step that started it."""
+    """The proof that the first node uses the right timestamp source: its number moved in the step that started it."""
     end = service["end"]
     started = [proof for proof in end["proofs"] if proof["kind"] == "serving" and proof["step"] != PUT_BACK]
     if not started or (end["failure"] or {}).get("step") == started[0]["step"]:
@@ -223,7 +223,7 @@ def _moving(service: dict) -> list:
     first, time = started[0]["step"], started[0]["time"]
     numbers = [one for one in end["numbers"] if one["what"] == what]
     before = [one["number"] for one in numbers if one["time"] <= time and one["step"] in _STEPS_BEFORE.get(first, ())]
-    # Of a rename the later one is of the namespace that it leaves.
+    # In a rename, the later number belongs to the old namespace.
     before = before[-1:] if what == BOUND else before[:1]
     moved = [one for one in numbers if one["time"] > time and one["step"] == first and one["number"] not in before]
     if not before or not moved:
@@ -240,7 +240,7 @@ _STEPS_BEFORE = {
     "own_migration": ("own_migration",),
     "reverse_start_first": ("reverse_restore",),
 }
-"""By the step in which the first node is started, those that read the number last."""
+"""For each step that starts the first node, the steps that last read the number before it."""
 
 
 def _proof(service: dict, proof: dict) -> dict:

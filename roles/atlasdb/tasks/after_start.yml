@@ -2,8 +2,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# What came of it is noted in the result of the start, whose variable atlasdb_start names: a node that is lost here
-# leaves the play, and is judged by the others.
+# The outcome is added to the start's result, in the variable that atlasdb_start names. A node that is lost here leaves
+# the play, and the other nodes judge it.
 - name: Do what the service wants done after it has started
   vars:
     atlasdb_started: "{{ lookup('ansible.builtin.vars', atlasdb_start) }}"

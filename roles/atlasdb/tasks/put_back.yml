@@ -16,7 +16,7 @@
   ignore_unreachable: true
   ignore_errors: true
 
-# Also where before_stop has run and the node was not stopped: it runs, and has left its load balancer.
+# The hook also runs if before_stop ran but the node was not stopped: the node is up, but out of its load balancer.
 - name: Do what the service wants done after it has started
   ansible.builtin.include_tasks: after_start.yml
   vars:

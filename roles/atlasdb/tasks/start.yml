@@ -11,7 +11,7 @@
     service: "{{ atlasdb_service }}"
     timelock_endpoints: >-
       {{ [] if atlasdb_reverse | default(false) else atlasdb_timelock_block.servers | atlasdb.timelock.endpoints }}
-    # Of a node that an earlier run, or somebody, has given its files.
+    # This applies to a node that already has its new files, from an earlier run or by hand.
     looked_at: "{{ atlasdb_files_looked_at if atlasdb_is_switched | default(false) else omit }}"
     handover: "{{ atlasdb_handover }}"
     epoch: "{{ atlasdb_run.epoch }}"

@@ -8,7 +8,7 @@
     tasks_from: before_stop.yml
     rolespec_validate: false
 
-# Ansible drops a host that does not answer there from the play, and nobody is left to put the others back for it.
+# Ansible drops a host that is unreachable in the hook, and that host can then no longer put the others back.
 - name: Refuse to hold a node while another one of its service is lost
   atlasdb.timelock.handover_check:
     that: nodes

@@ -14,7 +14,7 @@
       step: "{{ ansible_failed_result.step | default(timelock_step) }}"
       code: "{{ timelock_code }}"
       msg: "{{ timelock_said | replace(timelock_code ~ ': ', timelock_code ~ ': ' ~ timelock_where, 1) }}"
-      # Without a code it was no refusal, and may have happened after anything.
+      # A failure without a code is not a refusal, and may have happened at any point.
       fate_unknown: "{{ ansible_failed_result.fate_unknown | default(ansible_failed_result.code is not defined) }}"
   vars:
     timelock_code: "{{ ansible_failed_result.code | default('unexpected') }}"
@@ -25,7 +25,7 @@
       - atlasdb.timelock.client_config
       - atlasdb.timelock.node_offline
       - atlasdb.timelock.node_online
-    # What a node says of itself does not name it: its unit may be called the same everywhere.
+    # A node's own message does not name the node, and its unit may have the same name everywhere.
     timelock_where: >-
       {{ inventory_hostname ~ ': '
          if ansible_failed_task.action | default('') in timelock_actions_of_node else '' }}

@@ -12,10 +12,10 @@
 - name: Check how the playbook was called, and plan
   ansible.builtin.include_tasks:
     file: "{{ 'no_plan' if timelock_hindrances | length > 0 else 'plan' }}.yml"
-    # Without a plan no other host goes on, and says less of why there is none.
+    # Without a plan all hosts stop. Otherwise the others would fail later with a less useful message.
     apply: {any_errors_fatal: true}
   vars:
-    # What another playbook has found out of its services stays with their hosts until Ansible ends.
+    # An earlier playbook's results stay on its hosts until Ansible exits.
     timelock_after_another: >-
       plan-stale: Another playbook that changes services ran before this one, by the same call of ansible-playbook.
       Nothing was done by this one. Run each by a call of its own.

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# An import that is skipped would take the place of the proofs that there are.
+# This is an include, because a skipped import would overwrite the existing proofs.
 - name: Renew old proofs
   ansible.builtin.include_tasks: stop.yml
   when: not timelock_of_coordinator.timelock_forwarded.young

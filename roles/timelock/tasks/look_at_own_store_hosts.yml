@@ -6,5 +6,5 @@
   ansible.builtin.import_tasks: look_at_store_hosts.yml
   vars:
     timelock_store_wait: "{{ timelock_known.session_wait }}"
-  # A node that did not stop keeps its connections, so that nobody waits for their end.
+  # A node that did not stop keeps its connections, so waiting for them to close is pointless.
   when: timelock_of_coordinator.timelock_gone is succeeded

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# A host that does not answer is no reason to lose the node that asks: what was not looked at is told, and counts.
+# An unreachable store host must not drop the node that asks. The missing look is reported and taken into account.
 - name: Look at who is connected, on the hosts of the key-value service
   atlasdb.timelock.kvs_sockets_info:
     ports: "{{ timelock_store_look.ports }}"

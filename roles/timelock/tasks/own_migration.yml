@@ -28,7 +28,7 @@
 
 - name: See what its log tells of earlier starts
   ansible.builtin.command:
-    # The number of a line tells one that is said again from one that was there before.
+    # Line numbers distinguish a repeated message from an old one.
     argv: &look_at_log
       - grep
       - -n
@@ -44,18 +44,18 @@
   register: timelock_log_before
   ignore_unreachable: true
   changed_when: false
-  # It need not be there yet.
+  # The log may not exist yet.
   failed_when: false
   when:
     - timelock_is_coordinator
     - timelock_client_log | length > 0
-    # Else the start that counts was an earlier run's.
+    # If the store is not active, the start that counts happened in an earlier run.
     - timelock_known.plan.store == 'active'
 
 - name: Restart one node
   ansible.builtin.import_tasks: restart.yml
   vars:
-    # Before its client has handed over. What there is to show for it is what an invalidation would have wanted.
+    # The client has not handed over yet, so the node gets the proofs that an invalidation would require.
     timelock_handover: "{{ (timelock_after | default({})).first_handover | default({}) }}"
   when: timelock_is_coordinator
 
@@ -74,7 +74,7 @@
   ansible.builtin.command:
     argv: *look_at_log
   register: timelock_own_log
-  # A log that nobody could read tells of nothing, which is judged below.
+  # An unreadable log counts as empty, and the next task judges that.
   ignore_unreachable: true
   changed_when: false
   failed_when: timelock_own_log.rc > 1

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Weighs what was read of the nodes in timelock_plan_hosts: the whole fleet once, or one service again.
+# Plans from the looks at the nodes in timelock_plan_hosts: the whole fleet once, or one service again.
 - name: Plan
   atlasdb.timelock.fleet_plan:
     nodes: "{{ timelock_plan_hosts | atlasdb.timelock.fleet_nodes(hostvars) }}"

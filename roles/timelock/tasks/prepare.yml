@@ -18,9 +18,9 @@
     timelock_plan_known_clients: "{{ timelock_settings.other_clients }}"
     timelock_plan_hosts: "{{ timelock_settings.nodes }}"
     timelock_plan_playing: "{{ timelock_settings.nodes }}"
-    # It is asked below, with the lock.
+    # TimeLock is asked for a fresh timestamp below, under the lock.
     timelock_plan_asks: false
-    # What its engineer has read is what is done.
+    # The new plan must match the one that the engineer has read.
     timelock_plan_kept: >-
       {{ {'servers': timelock_first_plan.servers, 'services': {atlasdb_service_name: timelock_planned}} }}
 
@@ -71,5 +71,5 @@
     timelock_is_switched: "{{ timelock_is_switched }}"
     # A fence and a look at the store's hosts need more nodes than the coordinator.
     timelock_takes_all_nodes: "{{ timelock_known.fenced or timelock_settings.view.kind == 'hosts' }}"
-  # If the coordinator has failed, its nodes come here before anybody is told.
+  # If the coordinator has failed, the other nodes get here before the failure is recorded.
   when: timelock_known.down_since is defined

@@ -15,7 +15,7 @@
   ansible.builtin.include_tasks: stop_nodes.yml
   when: not timelock_of_coordinator.timelock_age.young | default(true)
 
-# An import that is skipped would take the place of the proofs that there are.
+# This is an include, because a skipped import would overwrite the existing proofs.
 - name: Refuse unless every node is held, and gone
   ansible.builtin.include_tasks: nodes_gone.yml
   when: not timelock_of_coordinator.timelock_age.young | default(true)

@@ -42,7 +42,7 @@
   vars:
     atlasdb_reverse: "{{ timelock_direction != 'migrate' }}"
     atlasdb_run: "{{ timelock_known.run }}"
-    # Whether the run has begun to stop a node that ran, whatever came of that.
+    # Whether the run began to stop this node while it was up, successfully or not.
     atlasdb_has_left: >-
       {{ timelock_known.down_since is defined and not timelock_is_switched
          and timelock_known.plan.up[inventory_hostname] is true }}

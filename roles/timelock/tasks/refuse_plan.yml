@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Only a run that changes things has a plan to apply, be it none; where it is refused, there comes no verdict.
+# Only a run that changes things defines timelock_applied_plan, even if empty. A refused run never reaches the verdict.
 - name: Write the report of a run that is refused
   ansible.builtin.import_tasks: write_report.yml
   when:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Of a service in which a step failed.
+# Handles a service in which a step failed.
 - name: After a failure, put the service back or leave it held
   ansible.builtin.include_tasks: put_back.yml
   run_once: "{{ timelock_asks_one and not timelock_service_failed }}"

@@ -2,6 +2,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# The way back, by timelock_direction. Of the entry points of 0.1.0, which somebody may have in a playbook.
+# Takes the way back, as timelock_direction selects. Users' playbooks may still call this entry point of 0.1.0.
 - name: Take the steps of that way
   ansible.builtin.import_tasks: handover.yml

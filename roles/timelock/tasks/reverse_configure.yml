@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# While the store is invalidated: where it becomes live, no node may have a file left with which it starts on TimeLock.
+# This runs while the store is still invalidated: once it is live, no node may have a file that starts it on TimeLock.
 - name: Give the node its embedded configuration
   ansible.builtin.import_role:
     name: atlasdb.timelock.atlasdb

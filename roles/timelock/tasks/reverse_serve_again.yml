@@ -5,7 +5,7 @@
 - name: See again that the node serves
   ansible.builtin.import_tasks: reverse_start.yml
   vars:
-    # That is done.
+    # The hook has already run.
     atlasdb_after_start_tasks: ""
 
 - name: Refuse to call it done unless every node serves still

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# One; but nodes with a leader block give out nothing before so many of them are up that they elect one.
+# One node starts first. Nodes with a leader block issue nothing until they elect a leader, so enough of them start.
 - name: Start one node
   ansible.builtin.import_tasks: reverse_start.yml
   when: inventory_hostname in timelock_known.plan.start_first

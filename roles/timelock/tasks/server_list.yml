@@ -6,7 +6,7 @@
 - name: See whether it has another one
   atlasdb.timelock.handover_check:
     that: other_servers
-    # One that is held may have none to show.
+    # A held node may have no server list.
     used: "{{ (atlasdb_look.config.timelock or {}).servers | default([]) }}"
     servers: "{{ timelock_urls }}"
   register: timelock_list
@@ -86,7 +86,7 @@
       vars:
         atlasdb_timelock_block: "{{ timelock_client_block }}"
         atlasdb_run: "{{ timelock_run_of_node }}"
-        # It is on TimeLock already: what it wants to see is that it is this run which starts it.
+        # The node is on TimeLock already, so it only checks that this run is the one that starts it.
         atlasdb_handover: "{{ timelock_run_of_node }}"
 
     - name: Refuse to go on unless it serves with the new list

@@ -5,8 +5,8 @@
 - name: Refuse unless every node is held, and gone
   ansible.builtin.import_tasks: nodes_gone.yml
 
-# A client that nobody knows of is cut off here, with what it has in memory; the number that is read next is above all
-# that it has brought to the store.
+# The fence cuts off any unknown client, with the timestamps in its memory. The number read next is above all that this
+# client wrote to the store.
 - name: Put up the fence
   ansible.builtin.include_tasks: prove_then_shut_out.yml
   when: timelock_known.fenced

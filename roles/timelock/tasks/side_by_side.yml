@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# The first node of each service stands for it here.
+# Each service's first node represents the service in this play.
 - name: Take each service through its steps by itself, several at a time
   atlasdb.timelock.service_play:
     plan: "{{ timelock_planned }}"

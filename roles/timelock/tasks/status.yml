@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Nobody else is sure to come by after a run that could write none itself.
+# A killed run cannot write its report, and no other playbook is sure to run after it.
 - name: Write the reports of runs that were killed
   atlasdb.timelock.handover_report:
     directory: "{{ timelock_reports }}"
@@ -27,7 +27,7 @@
   delegate_to: localhost
   vars: {ansible_become: false}
   run_once: true
-  # Of the fleet nothing has changed.
+  # The file changes nothing in the fleet.
   changed_when: false
   when: timelock_status_file is truthy
 

@@ -7,11 +7,11 @@
     timelock_step: "{{ timelock_at }}"
     timelock_is_of_coordinator: "{{ timelock_at not in timelock_steps.by_all }}"
   block:
-    # The condition of the step, and not of the block: each task in it would weigh that again.
+    # The condition is on the include: on the block, every task inside would evaluate it again.
     - name: "{{ timelock_title }}"
       ansible.builtin.include_tasks: "{{ timelock_at }}.yml"
       run_once: "{{ timelock_asks_one and timelock_is_of_coordinator }}"
-      # In one piece, which takes less time than three.
+      # One expression is faster than three.
       when: >-
         (timelock_is_coordinator or not timelock_is_of_coordinator)
         and timelock_todo in ['migrate', 'reverse', 'rename'] and not timelock_service_failed

@@ -5,7 +5,7 @@
 - name: Hold and stop every node
   ansible.builtin.import_tasks: stop_nodes.yml
 
-# Where the store itself tells who is connected, and no login is shut out, that is looked at when TS is read.
+# If the store lists its own sessions and there is no fence, connections are checked when TS is read instead.
 - name: Put up the fence, and look at the hosts of the store
   ansible.builtin.include_tasks: shut_out_and_look.yml
   run_once: "{{ timelock_asks_one and not timelock_takes_all_nodes }}"

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Once: every host asks for it below, and it is read from the journal of the whole fleet.
+# The verdict is computed once: every host needs it below, and it reads the journal of the whole fleet.
 - name: Weigh how every service ended
   ansible.builtin.set_fact:
     timelock_verdict: "{{ timelock_verdict }}"

@@ -6,7 +6,7 @@
 # starts no process for another node.
 - name: Bring TimeLock above TS, invalidate the old timestamp service, and restart one node
   ansible.builtin.include_tasks: window_steps.yml
-  # In this order: of a service that was not begun, or could not be prepared, there is no more to ask.
+  # The order matters: the last term cannot be evaluated for a service that was not begun or not prepared.
   run_once: "{{ timelock_todo == 'migrate' and not timelock_service_failed and timelock_coordinator_suffices }}"
   when:
     - timelock_todo == 'migrate'

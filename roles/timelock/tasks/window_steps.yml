@@ -2,8 +2,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Each is one task. Other nodes take part where the coordinator does not suffice, and in a wave of several services, of
-# which those are put back here that have failed.
+# Each step is one task. Other nodes take part if the coordinator does not suffice, and in a wave of several services.
+# The failed services of such a wave are put back here.
 - name: Read TS
   ansible.builtin.import_tasks: window_step.yml
   vars: {timelock_step: read}

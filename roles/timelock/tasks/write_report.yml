@@ -2,8 +2,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# A report that cannot be written is said, and is no reason to fail: what was done is done. No rescue would do, as a
-# task that is run once fails on every host, and is rescued on one.
+# A failure to write the report is printed but does not fail the run, whose work is done. A rescue would not work: a
+# run_once task fails on every host, but is rescued on only one.
 - name: Write the report of the run
   atlasdb.timelock.handover_report:
     directory: "{{ timelock_reports }}"

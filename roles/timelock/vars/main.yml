@@ -12,7 +12,7 @@ timelock_playbook: >-
      else 'reverse.yml' if timelock_reversing else 'rename_namespace.yml' if timelock_renaming
      else 'repair.yml' if timelock_repair | bool else 'migrate.yml' }}
 timelock_title: "{{ timelock_steps.titles[timelock_step] }}"
-# One folder for all: by default it lies beside the inventory, of which there may be several.
+# All hosts use one folder: the default is beside the inventory, and there may be several inventories.
 timelock_reports: "{{ hostvars['localhost'].timelock_report_folder }}"
 timelock_verdict: >-
   {{ timelock_first_plan | atlasdb.timelock.run_verdict(
@@ -54,7 +54,7 @@ timelock_settings: >-
     'margin': timelock_reverse_margin | string,
   } }}
 
-# The service on its way. Only these read results of other nodes: see module_utils/operations/step_arguments.py.
+# The service during its steps. Only these read other nodes' results: see module_utils/operations/step_arguments.py.
 timelock_known: "{{ timelock_settings | atlasdb.timelock.known_so_far(hostvars) }}"
 timelock_results: "{{ timelock_settings | atlasdb.timelock.node_results(hostvars) }}"
 timelock_of_coordinator: "{{ hostvars[timelock_coordinator] }}"
@@ -64,7 +64,7 @@ timelock_namespace: "{{ timelock_known.namespace }}"
 
 # The node. One that an earlier run has switched is neither held nor stopped again.
 timelock_is_switched: "{{ inventory_hostname not in timelock_known.plan.nodes_to_stop }}"
-# The nodes share the hosts of their store among them, so that these are looked at side by side.
+# The nodes divide the store's hosts among them, to look at them in parallel.
 timelock_store_look:
   hosts: >-
     {{ (timelock_settings.view.hosts | default([]))[timelock_settings.nodes.index(inventory_hostname)

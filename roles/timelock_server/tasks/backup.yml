@@ -10,7 +10,7 @@
 - name: Back up both data directories and the configuration
   when: not timelock_server_kept_before.stat.exists
   block:
-    # It holds a password and keys of the server, and its folder may be others' too.
+    # The backup holds the server's password and keys, and its folder may be shared.
     - name: Make a file that only root reads
       ansible.builtin.command:
         argv: [install, --mode=0600, /dev/null, "{{ timelock_server_backup }}.partial"]

@@ -8,7 +8,7 @@
     key: "{{ timelock_server_user }}"
     fail_key: false
 
-# One that is there keeps its shell and its home.
+# An existing user keeps its shell and its home.
 - name: Make the server's user
   ansible.builtin.user:
     name: "{{ timelock_server_user }}"
@@ -31,7 +31,7 @@
     - "{{ timelock_server_root }}/packages"
     - "{{ timelock_server_root }}/var"
 
-# One that is there may be others' too, and stays as it is: each backup is root's alone by itself.
+# An existing folder may be shared, and stays unchanged. Each backup file is readable only by root anyway.
 - name: Make the folder for backups
   ansible.builtin.command:
     argv: [install, --directory, --mode=0700, "{{ timelock_server_backup_directory }}"]
@@ -46,8 +46,8 @@
     mode: "0750"
   loop: [conf, log, run, security]
 
-# Never the data directories themselves: TimeLock takes a directory that exists for data. Nor is a folder that is there
-# given away, which may be a disk with more on it.
+# Only the parents are created: TimeLock assumes that an existing data directory has data. An existing folder keeps its
+# owner, since it may be a disk with other content.
 - name: Make the folders for its data
   ansible.builtin.command:
     argv:
@@ -62,7 +62,7 @@
     {{ [timelock_server_data_directory | dirname, timelock_server_sqlite_directory | dirname,
         timelock_server_temporary_directory | dirname] | unique }}
 
-# The launcher of TimeLock makes it at each start, as the server's user.
+# TimeLock's launcher creates this folder at each start, as the server's user.
 - name: Make Java's folder for temporary files
   ansible.builtin.file:
     path: "{{ timelock_server_temporary_directory }}"

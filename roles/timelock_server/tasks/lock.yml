@@ -14,5 +14,5 @@
   run_once: true
   changed_when: false
   register: timelock_server_locked
-  # What the run has done stands, and the next one says who has left the lock.
+  # A failed release undoes nothing, and the next run reports who left the lock.
   ignore_errors: "{{ timelock_server_lock_state == 'released' }}"

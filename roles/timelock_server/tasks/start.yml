@@ -2,8 +2,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# After some starts that failed systemd refuses more for minutes, whatever was mended since. Of a unit that it does not
-# know yet there is nothing to forget.
+# After several failed starts, systemd refuses more for minutes, even if the cause is fixed. A unit that systemd does
+# not know yet has nothing to reset.
 - name: Forget starts that failed
   ansible.builtin.command:
     argv: [systemctl, reset-failed, "{{ timelock_server_unit }}.service"]
@@ -30,7 +30,7 @@
   ansible.builtin.set_fact:
     timelock_server_started: "{{ now(fmt='%s') | int }}"
 
-# By the clock: without a quorum one look takes as long as it may.
+# The wait is limited by elapsed time: without a quorum, each look takes its full timeout.
 - name: Wait until it answers
   atlasdb.timelock.timelock_info:
     servers: "{{ timelock_server_connection.servers }}"

@@ -5,8 +5,8 @@
 - name: Write down that it is about to start as new, and configure
   when: timelock_server_plan.unfinished
   block:
-    # Before any server starts: one without this, among others that have started, is one that lost its disk. And before
-    # it is configured: one that was, and is without this, has lost it.
+    # The record is written before any server starts, and before this one is configured. So a server without it has lost
+    # its disk if others have started, and has lost the record if it is configured.
     - name: Write down that it is about to start as new
       atlasdb.timelock.timelock_server_record:
         root: "{{ timelock_server_root }}"
@@ -30,7 +30,7 @@
   ansible.builtin.include_tasks: start.yml
   when: inventory_hostname in timelock_server_plan.start_first
 
-# Only now that every one has started: with any_errors_fatal none comes here before.
+# All servers have started by now: with any_errors_fatal, no host gets here earlier.
 - name: Write down that all have started
   atlasdb.timelock.timelock_server_record:
     root: "{{ timelock_server_root }}"

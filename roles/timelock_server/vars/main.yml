@@ -11,13 +11,13 @@ timelock_server_member: >-
 timelock_server_members: >-
   {{ groups['timelock_servers'] | default([]) | map('extract', hostvars)
      | selectattr('timelock_server_looked', 'defined') | map(attribute='timelock_server_looked.member') | list }}
-# On it lies the lock of the cluster: whatever the order in an inventory, it is the same one.
+# This server holds the cluster's lock. Sorting picks the same server whatever the inventory's order.
 timelock_server_first: >-
   {{ groups['timelock_servers'] | map('extract', hostvars) | map(attribute='timelock_server_looked')
      | sort(attribute='member') | first }}
 timelock_server_is_lab: "{{ timelock_server_lab_ca | bool }}"
 timelock_server_tls: "{{ timelock_server_is_lab or timelock_server_keystore | length > 0 }}"
-# In lower case, as timelock_info names them.
+# The URLs are in lower case, as timelock_info returns them.
 timelock_server_base_url: >-
   {{ ('https://' if timelock_server_tls else 'http://') ~ timelock_server_member | lower }}
 timelock_server_base_urls: >-
@@ -41,7 +41,7 @@ timelock_server_keystore_file: >-
   {{ timelock_server_root }}/var/security/keystore.{{ timelock_server_keystore_type | lower }}
 timelock_server_truststore_file: >-
   {{ timelock_server_root }}/var/security/truststore.{{ timelock_server_truststore_type | lower }}
-# What a server reads at its start, and is started anew for.
+# A server reads these files at startup, and is restarted when they change.
 timelock_server_files: >-
   {{ [timelock_server_config_file, timelock_server_launcher_file]
      + ([timelock_server_unit_file] if timelock_server_manager == 'systemd' else [])
@@ -66,7 +66,7 @@ timelock_server_stores:
   keystore_type: "{{ timelock_server_keystore_type }}"
   truststore: "{{ timelock_server_truststore_file }}"
   truststore_type: "{{ timelock_server_truststore_type }}"
-# init.sh by hand, as the server's user and with its limits, which PAM reads in /etc/security.
+# Runs init.sh directly, as the server's user and with that user's limits, which PAM reads in /etc/security.
 timelock_server_init:
   - runuser
   - --user={{ timelock_server_user }}
@@ -74,12 +74,13 @@ timelock_server_init:
   - "{{ timelock_server_root }}/current/service/bin/init.sh"
 timelock_server_environment:
   JAVA_HOME: "{{ timelock_server_looked.java.home }}"
-# Named after the start whose data it holds: a run that goes on does not pack again what the new version has touched.
+# The backup is named after the start whose data it holds, so a resumed run does not pack data that the new version has
+# touched.
 timelock_server_backup: >-
   {{ timelock_server_backup_directory }}/{{ timelock_server_look.version }}-before-{{ timelock_server_version
   }}-{{ timelock_server_look.record.fresh | default('0') }}.tar.gz
 timelock_server_tar: [tar, --gzip, "--file={{ timelock_server_backup }}.partial", --directory=/]
-# With a dot, since tar would keep of a folder that is a link no more than the link.
+# The trailing dot makes tar archive the content of a symlinked folder, not just the link.
 timelock_server_kept_paths: >-
   {{ (([timelock_server_data_directory ~ '/.'] if timelock_server_look.paxos == 'present' else [])
      + ([timelock_server_sqlite_directory ~ '/.'] if timelock_server_look.sqlite == 'present' else [])

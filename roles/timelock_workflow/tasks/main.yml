@@ -7,11 +7,11 @@
     msg: >-
       controller-requirements: The collection awx.awx is not installed.
       Run: ansible-galaxy collection install awx.awx
-  # Only a plugin that cannot be loaded gives none.
+  # The lookup returns none only if the plugin cannot be loaded.
   when: >-
     lookup('ansible.builtin.config', 'return_all', plugin_type='lookup', plugin_name='awx.awx.controller_api',
            on_missing='skip', errors='ignore') is none
 
-# Ansible looks for the modules of an included file only when it comes to it.
+# Ansible resolves the modules of an included file only when it reaches the include.
 - name: Make the workflow with awx.awx
   ansible.builtin.include_tasks: workflow.yml

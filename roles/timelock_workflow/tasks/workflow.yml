@@ -26,8 +26,8 @@
   ansible.builtin.debug:
     msg: "{{ timelock_workflow_wanted.lines }}"
 
-# A node that is not linked yet would begin at once, without the approval. A workflow's variable wins over a node's, so
-# every job refuses until the last task has taken this one away.
+# An unlinked workflow node would start at once, without approval. A workflow's variable overrides a node's, so every
+# job refuses until the last task removes this variable.
 - name: Replace the nodes of the workflow
   awx.awx.workflow_job_template:
     name: "{{ timelock_workflow_name }}"
