@@ -102,6 +102,8 @@
         tasks_from: put_back.yml
       vars:
         atlasdb_reverse: true
+        # atlasdb_before_stop_tasks come right after the staging.
+        atlasdb_has_left: "{{ atlasdb_staged is succeeded and timelock_planned.up[inventory_hostname] is true }}"
         atlasdb_run: "{{ timelock_run_of_node }}"
       when:
         - timelock_list_lock is defined
