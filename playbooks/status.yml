@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Shows the current state of every service. Changes nothing.
+# Shows the current state of every service. Changes nothing in the fleet.
 - name: (Status) Look at every node
   hosts: atlasdb_services
   gather_facts: false

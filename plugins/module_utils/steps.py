@@ -57,11 +57,11 @@ SHORT = {**{name: step.short for name, step in STEPS.items()}, PUT_BACK: "Put ba
 AUTOMATED = "automated"
 """A migration in which the client invalidates the store itself."""
 
+WINDOW = ("read", "fast_forward", "invalidate", PUT_BACK, "read_back", "restart_first")
+"""Steps of a migration while nothing serves. The role has them in one file, so that each is one task."""
+
 WAYS = {
-    MIGRATE: (
-        "prepare", "stop", "read", "fast_forward", "invalidate", PUT_BACK, "read_back", "restart_first",
-        "restart_others", "report", PUT_BACK,
-    ),
+    MIGRATE: ("prepare", "stop", *WINDOW, "restart_others", "report", PUT_BACK),
     AUTOMATED: (
         "prepare", "stop", "read", "fast_forward", PUT_BACK, "own_migration", "restart_others", "report", PUT_BACK,
     ),
@@ -74,9 +74,6 @@ WAYS = {
         "restart_others", "rename_report", PUT_BACK,
     ),
 }  # fmt: skip
-
-WINDOW = ("read", "fast_forward", "invalidate", PUT_BACK, "read_back", "restart_first")
-"""Steps of a migration while nothing serves. The role has them in one file, so that each is one task."""
 
 
 def steps_of(way: str) -> list:

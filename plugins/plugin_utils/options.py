@@ -18,6 +18,7 @@ from ansible.module_utils.common.validation import check_type_dict, check_type_i
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible_collections.atlasdb.timelock.plugins.module_utils.addresses import AddressSet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.ansible_errors import do_for
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service_managers import MANAGERS
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.waves import sizes_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.printable import printable
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
@@ -111,7 +112,6 @@ def _is_ports(value) -> bool:
 
 _DICTIONARY, _TEXT, _URL = "a dictionary", "text", "a URL, such as http://localhost:8080/health"
 _MAY_HOLD_SECRETS = (_DICTIONARY, _TEXT, _URL)
-_MANAGERS = ("systemd", "sysvinit", "sls", "command")
 
 KINDS = {
     "true or false": (
@@ -146,7 +146,7 @@ KINDS = {
     "a list of IP addresses or networks": (_or_nothing(_is_addresses), ("timelock_kvs_known_clients",)),
     _DICTIONARY: (_is_dictionary, ("atlasdb_kvs_overrides",)),
     _URL: (_or_nothing(_is_url), ("atlasdb_health_url",)),
-    f"one of {', '.join(_MANAGERS)}": (_MANAGERS.__contains__, ("atlasdb_service_manager",)),
+    f"one of {', '.join(MANAGERS)}": ([*MANAGERS].__contains__, ("atlasdb_service_manager",)),
     "http or https": (_or_nothing(lambda value: str(value).lower() in ("http", "https")), ("timelock_protocol",)),
     "a folder": (lambda value: _is_text(value) and value != "", ("timelock_report_dir",)),
     _TEXT: (

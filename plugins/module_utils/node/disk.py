@@ -4,8 +4,8 @@
 
 """Atomic, crash-safe file writes.
 
-Only the functions named by a bare verb (``create``, ``fill``, ...) write to a node's disk. Each is one step, and the
-module may be killed between any two.
+Only the functions named by a bare verb (``create``, ``fill``, ...) change a node's files, its lock aside. Each is
+one step, and the module may be killed between any two.
 """
 
 from __future__ import annotations

@@ -11,6 +11,7 @@ from collections.abc import Callable
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.epoch import Run
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service_managers import MANAGERS
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
 
@@ -24,7 +25,7 @@ def node_arguments() -> dict:
             "type": "dict",
             "required": True,
             "options": {
-                "manager": {"type": "str", "required": True, "choices": ["systemd", "sysvinit", "sls", "command"]},
+                "manager": {"type": "str", "required": True, "choices": list(MANAGERS)},
                 "unit": {"type": "str", "required": True},
                 "start_command": {"type": "str"},
                 "stop_command": {"type": "str"},

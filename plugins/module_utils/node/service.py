@@ -37,7 +37,8 @@ class Service:
         for option in ("unit", "start_command", "stop_command", "pid_file"):
             if "\0" in (options[option] or ""):
                 found = f"The service's {option} {options[option]!r} holds a character NUL."
-                raise Refusal("probe-blind", found, f"Correct atlasdb_{option}.")
+                variable = "atlasdb_service_unit" if option == "unit" else f"atlasdb_{option}"
+                raise Refusal("probe-blind", found, f"Correct {variable}.")
         return cls(
             name=name,
             manager=options["manager"],

@@ -15,8 +15,12 @@ from ansible_collections.atlasdb.timelock.tests.unit.hostile import NAMES
 from hypothesis import given
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def printed():
+    return _printing()
+
+
+def _printing():
     """A callback, and the lines that it gives to Ansible's display and to the terminal."""
     lines = []
     callback = CallbackModule()
@@ -119,7 +123,8 @@ def test_the_last_line_says_what_failed(printed, counts, said):
 
 
 @given(NAMES, NAMES)
-def test_no_name_and_no_message_reaches_the_terminal_as_more_than_text(printed, name, words):
+def test_no_name_and_no_message_reaches_the_terminal_as_more_than_text(name, words):
+    printed = _printing()
     callback, lines = printed
     lines.clear()
     host = SimpleNamespace(get_name=lambda: name)

@@ -95,6 +95,7 @@ def test_a_host_on_the_way_runs_no_module_and_has_to_let_ansible_in_by_ssh(tmp_p
 @pytest.mark.parametrize(("where", "refused"), [(boot_id(), []), ("another", ["delegate-elsewhere"]), ("", None)])
 def test_a_plan_that_was_made_on_another_machine_is_refused(where, refused):
     made = {"services": {}, "refused": False, "reasons": ["one"], "refusals": [{"code": "one"}], "boot_id": where}
+    made["table"] = []
     result = perform(FleetPlan, "ssh", False, {}, delegate_to="db-1", answer=made)
     codes = ["delegate-elsewhere"] if refused is None else refused
     assert [refusal["code"] for refusal in result["refusals"]] == [*codes, "one"]
