@@ -15,6 +15,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.client
     TARGET,
     TIMELOCK_BLOCK,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.printable import key_name
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.node_action import NodeAction, went_wrong
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.options import refuse_options
@@ -39,7 +40,7 @@ def _require_known_options(timelock: object) -> None:
     names = f"It may have {', '.join(known)}."
     if given is not None and not isinstance(given, dict):
         raise Refusal("config-tls-missing", "timelock_client_ssl is no dictionary.", names)
-    unknown = [str(key) for key in given or {} if key not in known]
+    unknown = [key_name(key) for key in given or {} if key not in known]
     if unknown:
         found = f"timelock_client_ssl has {', '.join(unknown)}, which AtlasDB does not know."
         raise Refusal("config-tls-missing", found, names)

@@ -20,6 +20,7 @@ from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.parsing.yaml.dumper import AnsibleDumper
 from ansible_collections.atlasdb.timelock.plugins.module_utils import journal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.cluster_sessions import HOSTS
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service_managers import SLS_SCRIPT
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import step_arguments
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.handover_report import earlier_reports
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import (
@@ -223,8 +224,16 @@ def _of_manager(variables):
     manager = variables.get("atlasdb_service_manager") or "systemd"
     return {
         "pid_file": _text(variables, "atlasdb_pid_file") if manager != "systemd" else "",
-        "stop_command": _text(variables, "atlasdb_stop_command") if manager == "command" else "",
+        "start_command": _command(variables, manager, "start"),
+        "stop_command": _command(variables, manager, "stop"),
     }
+
+
+def _command(variables: Mapping, manager: str, verb: str) -> str:
+    """The command that starts or stops the node; empty if the manager does that by a unit's name."""
+    if manager == "sls" and (folder := _text(variables, "atlasdb_service_unit")):
+        return f"{os.path.join(folder, SLS_SCRIPT)} {verb}"
+    return _text(variables, f"atlasdb_{verb}_command") if manager == "command" else ""
 
 
 def _text(variables, name):

@@ -183,7 +183,7 @@ def describe(probe: dict, options: dict, rendered: str | None = None) -> dict:
         }
         look["problems"] += [_problem(problem, probe["files"]["install"]["path"]) for problem in config.problems]
         if probe["missing_files"] and config.mode != "timelock":
-            found = f"{', '.join(probe['missing_files'])} does not exist on the node."
+            found = f"{', '.join(probe['missing_files'])} does not exist on the node, or is no file."
             look["problems"].append({"code": "config-tls-missing", "found": found})
         if probe["unreadable_files"] and config.mode != "timelock":
             look["problems"].append(_unreadable(probe["unreadable_files"], probe["process"]["user"]["uid"]))

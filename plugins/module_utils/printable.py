@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+import re
+
 _LONGEST = 400
 
 
@@ -19,3 +21,8 @@ def printable(text: str) -> str:
 def brief(text: str) -> str:
     """A server's response, truncated to fit into a sentence."""
     return text if len(text) <= _LONGEST else f"{text[:_LONGEST]}..."
+
+
+def key_name(key: object) -> str:
+    """An unknown key, without what may be its value: YAML reads ``{password:secret}`` as one key."""
+    return re.sub(r"([:=\s]).+", r"\1...", str(key), count=1, flags=re.DOTALL)

@@ -298,7 +298,7 @@ CODES = {
         "Stop it now: it issues timestamps from memory. Then run what status.yml names, which takes the node to "
         "TimeLock.",
     ),
-    "reverse-unfinished": Code("plan", "Run reverse.yml again to finish it. After that migrate.yml is possible."),
+    "reverse-unfinished": Code("plan", "Run reverse.yml again, with --limit for this service. Then you can migrate."),
     "server-cluster-split": Code("plan", "Run without --limit: what one server may do depends on all the others."),
     "server-config-invalid": Code("plan", "Correct the variables of the role timelock_server."),
     "server-tls-missing": Code(

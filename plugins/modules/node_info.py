@@ -156,6 +156,13 @@ manager_state:
   description: The state that the service manager reports, as text.
   returned: success
   type: str
+named_instead:
+  description: >-
+    The configuration files that the service's command line names in place of O(path) or O(runtime_path). Each entry has
+    C(path), C(named), and C(is_backup), which says whether the name of C(path) ends like that of a backup.
+  returned: success
+  type: list
+  elements: dict
 why_not_startable:
   description: >-
     Why the service manager could not start the service again once it has stopped, as C(found) and C(do); else null.

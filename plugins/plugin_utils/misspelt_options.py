@@ -10,7 +10,7 @@ import functools
 from difflib import SequenceMatcher, get_close_matches
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.workflow import JOB
-from ansible_collections.atlasdb.timelock.plugins.module_utils.printable import printable
+from ansible_collections.atlasdb.timelock.plugins.module_utils.printable import key_name, printable
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.internal_variables import (
     COLLECTION,
@@ -58,16 +58,16 @@ def unknown(places: list[Place]) -> dict[str, str]:
 
 def refuse_misspelt(found: dict[str, tuple[str, str]]) -> Refusal | None:
     """The Refusal for misspelt options that were given with ``-e``."""
-    given = [f"{name} ({option}?)" for name, (option, where) in found.items() if where == EXTRA and option]
+    given = [f"{key_name(name)} ({option}?)" for name, (option, where) in found.items() if where == EXTRA and option]
     if not given:
         return None
-    return Refusal("inventory-vars-invalid", f"Given with -e, and no option: {', '.join(given)}.", _DO)
+    return Refusal("inventory-vars-invalid", f"-e names an unknown option: {', '.join(given)}.", _DO)
 
 
 def warnings_of(found: dict[str, tuple[str, str]]) -> list[str]:
     """A warning for each name that ``refuse_misspelt`` allows: an inventory may have variables for other purposes."""
     return [
-        printable(f"Warning: {name} ({where}) is no option, and is not read. Is {option} meant?")
+        printable(f"Warning: {key_name(name)} ({where}) is no option, and is not read. Is {option} meant?")
         if option
         else _LOOSE_WORDS
         for name, (option, where) in found.items()

@@ -222,6 +222,8 @@ def _fault(name: str, kind: str, variables: Mapping, value_of: Callable) -> tupl
     if not fits(value):
         shown = "" if kind in _MAY_HOLD_SECRETS or _has_password(value) else f"{value!r}, which is "
         return f"{name} is {shown}not {kind}", _AS_JSON if kind.startswith(("a list", _DICTIONARY)) else _DO
+    if name in _WRITTEN and value and _is_inventory(str(value), variables, value_of):
+        return f"{name} is {value}, which is the inventory itself", "Name another file."
     if name in _WRITTEN and value and _becomes_inventory(str(value), variables, value_of):
         found = f"{name} is {value}, which Ansible would read as part of the inventory"
         return found, "Name a place outside the inventory's folder, or begin the name with a dot."
@@ -250,6 +252,12 @@ def _needs_value(name: str, variables: Mapping, value_of: Callable) -> bool:
     if name == "timelock_client_log":
         return "timelock_migration" in variables and value_of(variables["timelock_migration"]) == "automated"
     return name in _NOT_NULL
+
+
+def _is_inventory(path: str, variables: Mapping, value_of: Callable) -> bool:
+    sources = value_of(variables["ansible_inventory_sources"]) if "ansible_inventory_sources" in variables else []
+    files = [os.path.realpath(source) for source in sources if os.path.isfile(source)]
+    return os.path.realpath(os.path.expanduser(path)) in files
 
 
 def _becomes_inventory(path: str, variables: Mapping, value_of: Callable) -> bool:

@@ -14,6 +14,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
+from ..printable import key_name
 from .documents import Mapping, Scalar, at, is_null, resolved
 from .store_settings import Problem, given_of
 from .versions import parse_version
@@ -113,8 +114,9 @@ def objections_to(
         elif name in keys.refused:
             yield objection(key, keys.refused[name])
         elif keys.is_closed and name not in keys.followed and name not in keys.ignored:
-            found = f"The configuration has {key}, a key that the collection does not know{place}."
-            do = f"Correct its name. If the key decides neither store nor namespace, put {key} into {VARIABLE}."
+            shown = path + key_name(name)
+            found = f"The configuration has {shown}, a key that the collection does not know{place}."
+            do = f"Correct its name. If the key decides neither store nor namespace, put {shown} into {VARIABLE}."
             yield Objection(key, Problem("config-invalid", found, do))
 
 

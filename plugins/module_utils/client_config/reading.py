@@ -246,5 +246,8 @@ def _mode(found: dict, install: Mapping, runtime: Mapping | None, version: str |
     listed = mapping_of(source, "serversList", "serversList")
     servers = texts_of(listed, "servers", "serversList") if listed is not None else []
     found["timelock"] = ConfiguredTimelock(servers, client, shape)
-    objects(not servers, "The configuration is for TimeLock, but names no server", source)
+    if not servers:
+        do = None if runtime else "If the servers stand in a runtime file, name it in atlasdb_runtime_config_path."
+        said = f"The configuration is for TimeLock, but names no server{at(source)}."
+        found["problems"].append(Problem("config-invalid", said, do))
     return TIMELOCK

@@ -18,6 +18,7 @@ from .proofs import proved
 from .reading import EMBEDDED, FILE_NAMES, LEADER, TIMELOCK, read_config
 from .transform import EMBEDDED_BLOCKS, TimelockBlock, Transformed, diff, to_timelock
 from .values import is_typed, mapping_of
+from .versions import RUNTIME_ALONE_SWITCHES, parse_version
 
 
 @dataclass(frozen=True)
@@ -82,6 +83,11 @@ def _former_files(install_text, runtime_text, former, about: dict) -> tuple | No
         again = to_timelock(former.install, runtime, **about)
     except Refusal:
         return None
+    # A runtime file that named TimeLock before the migration was not kept, and would name it still.
+    if former.runtime is None and runtime is not None and parse_version(about["version"]) >= RUNTIME_ALONE_SWITCHES:
+        block = find_runtime(parse(runtime), about["runtime_root"], True)
+        if block and block.node and block.node.entry("timelockRuntime"):
+            return None
     is_it = (again.install_text, again.runtime_text) == (install_text, runtime_text)
     return (former.install, runtime) if is_it else None
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
+from ..printable import key_name
 from ..refusal import Refusal
 from .documents import Alias, Mapping, Node, Scalar, at, is_null, resolved
 from .redaction import is_secret
@@ -141,7 +142,7 @@ class Options:
         ``block`` is where the options stand in the file. ``called`` has AtlasDB's own names for options that are
         named otherwise.
         """
-        unknown = sorted(set(map(str, overrides)) - {*self.names, *_TLS, "host", NAMESPACE})
+        unknown = sorted(set(map(key_name, overrides)) - {*self.names, *_TLS, "host", NAMESPACE})
         if unknown:
             found = f"No option of the key-value service is called {', '.join(unknown)}."
             do = f"{_CORRECT} It may have {', '.join(sorted({*self.names, *_TLS, NAMESPACE}))}."

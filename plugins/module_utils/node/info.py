@@ -14,6 +14,7 @@ import stat
 import time
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk, hold, plain_file, staging, switching
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.config_in_use import named_instead
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.epoch import read_epoch
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.health import health
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.java import atlasdb_version, java_options
@@ -37,6 +38,7 @@ def look(node: Node, library_paths: list[str], required_files: list[str]) -> dic
     if not folders and node.service.manager == "sls":
         folders = [os.path.join(node.service.unit, "service", "lib")]
     process = node.probe.describe(seen)
+    paths = [beside.path for beside in (node.install, node.runtime) if beside is not None]
     return {
         "files": {
             "install": _file(node.install),
@@ -61,6 +63,7 @@ def look(node: Node, library_paths: list[str], required_files: list[str]) -> dic
         },
         "clock": time.time(),
         "java_options": java_options(node.processes, seen.pids),
+        "named_instead": named_instead(node.processes, seen.pids, paths),
         "manager_state": seen.state.words,
         **node.manager.after_stop(),
         "health": health(node.service.health_url),

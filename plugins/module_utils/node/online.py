@@ -28,6 +28,9 @@ _END_SECONDS = 60
 _POLL_SHARE = 0.1
 # A service counts as dead if it has no process for this long after its start command has ended.
 _GONE_SECONDS = 5.0
+_CHECK_COMMAND = (
+    "Read the node's log. If it shows no start, correct atlasdb_start_command. Then run the playbook again."
+)
 _DONE = (switching.SWITCHED, switching.REVERSED)
 
 
@@ -265,4 +268,5 @@ class Starting:
         code, what = missing
         ended = f" The start command: {outcome}." if outcome is not None else ""
         said = f"Its manager says: {look.state.words}.{ended}"
-        return Refusal(code, f"{self._node.service.name} was to serve, but {what}. {said}")
+        do = _CHECK_COMMAND if self._node.service.manager == "command" and not look.running else None
+        return Refusal(code, f"{self._node.service.name} does not serve after its start: {what}. {said}", do)

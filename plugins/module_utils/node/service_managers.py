@@ -152,6 +152,9 @@ class PidCommand(Manager):
                 }
         if self.start == self.stop:
             return {"found": "atlasdb_start_command and atlasdb_stop_command are the same.", "do": "Correct one."}
+        if self.start[-1:] == ["stop"] and self.stop[-1:] == ["start"]:
+            found = "atlasdb_start_command ends with stop, and atlasdb_stop_command with start."
+            return {"found": found, "do": "Swap them."}
         return None
 
 
@@ -174,12 +177,15 @@ class SysVInit(Manager):
         return state_of([self._pid_file], os.path.dirname(self._pid_file), self._processes, remembered)
 
 
+SLS_SCRIPT = "service/bin/init.sh"
+
+
 class Sls(Manager):
     starts_as_caller = True
 
     def __init__(self, service: Service, processes: Processes):
         self.folder = service.unit
-        self._script = os.path.join(service.unit, "service", "bin", "init.sh")
+        self._script = os.path.join(service.unit, SLS_SCRIPT)
         self.start = [self._script, "start"]
         self.stop = [self._script, "stop"]
         self._pid_file = service.pid_file

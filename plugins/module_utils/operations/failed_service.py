@@ -22,7 +22,8 @@ _WORDS = {
     "reactivated": "the store is active again, and a node may run on TimeLock: the others stay held. Start none; "
     "'Nodes on both sides' in the runbook says how to go on",
     "shut_out": "the old login could not be let in again, so the nodes stay held. Run {0} again",
-    "as_left": "the way back has begun, and nodes have their embedded configuration. Run reverse.yml again to finish",
+    "as_left": "the way back has begun, and nodes have their embedded configuration. Run reverse.yml again to finish,"
+    " with the same --limit",
     "half_renamed": "nodes may have the new namespace: they stay as they are. Run rename_namespace.yml again to finish",
     "unknown": "nobody knows what the store holds: the nodes stay held. Run {0} again when it answers",
 }

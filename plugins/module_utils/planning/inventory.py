@@ -142,17 +142,20 @@ def shared_nodes(services: dict) -> dict:
     for (host, _port, what, value), found in users.items():
         if len(found) > 1:
             names = ", ".join(sorted(node for _service, node in found))
+            # A command's arguments may hold a secret.
+            shown = value.strip().partition(" ")[0] if what.endswith("command") else value
             for service in {service for service, _node in found}:
-                refusals[service] = Refusal("inventory-node-shared", f"{names} have one {what} on {host}: {value}.")
+                refusals[service] = Refusal("inventory-node-shared", f"{names} have one {what} on {host}: {shown}.")
     return refusals
 
 
 def _means(node: dict) -> dict:
     """The files, unit and command that a run uses to hold and stop the node."""
     means = {
+        "start command": node.get("start_command"),
+        "stop command": node["stop_command"],
         "service manager unit": re.sub(r"\.service\Z", "", node["unit"]),
         "pid file": node["pid_file"],
-        "stop command": node["stop_command"],
     }
     path = node["config_path"] and posixpath.normpath(node["config_path"])
     return {"configuration file": path, **{what: value for what, value in means.items() if value}}

@@ -31,7 +31,25 @@ def not_ready(service: Service, course: Course, sound: bool) -> list:
         found += [Refusal(one["code"], f"{node.name}: {one['found']}", one.get("do")) for one in node.look["problems"]]
         if node.config:
             found += _unseen(service, node, course, sound)
+            backups = [one for one in node.probe.get("named_instead", []) if one["is_backup"]]
+            found += [Refusal("config-missing", f"{_runs_with(node, one)}.", _WHICH_FILE) for one in backups]
     return found
+
+
+def other_files(nodes: list) -> list:
+    """Notes on ``nodes`` whose command line names another configuration file than the inventory does."""
+    return [
+        f"{_runs_with(node, one)}. Correct the inventory, unless each start makes the one file from the other"
+        for node in nodes
+        for one in node.probe.get("named_instead", [])
+    ]
+
+
+def _runs_with(node: Node, other: dict) -> str:
+    return f"{node.name} runs with {other['named']}, and the inventory names {other['path']}"
+
+
+_WHICH_FILE = "Name the file that the service reads in atlasdb_config_path or atlasdb_runtime_config_path."
 
 
 def _unread(node: Node) -> Refusal:

@@ -110,7 +110,7 @@ def new_namespace(service: Service, course: Course) -> list:
             f"{target} was not compared with the namespaces of {len(unseen)} services that nobody looked at: "
             "see in a status of all services that it is none of theirs"
         )
-    shared = [name for name, namespace in namespaces.items() if namespace == target]
+    shared = [name for name, namespace in namespaces.items() if target and namespace == target]
     if shared:
         said = f"{target} is the namespace of {', '.join(shared)}."
         found.append(Refusal("inventory-namespace-shared", said, _ANOTHER))

@@ -172,7 +172,7 @@ def _number(service: Service) -> list:
     try:
         number = parse_number(highest_issued(service) or "", "timelock_highest_issued")
     except ValueError as error:
-        return [Refusal("reverse-timelock-lost", f"TimeLock is said to be lost, and {error}.", _NAME_IT)]
+        return [Refusal("reverse-timelock-lost", f"TimeLock is said to be lost, and {error}", _NAME_IT)]
     problem = out_of_range(number)
     if problem:
         return [Refusal("bound-out-of-range", problem)]

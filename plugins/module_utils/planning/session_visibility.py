@@ -131,8 +131,8 @@ def _others_at_store(service: Service, course: Course) -> list:
         return []
     shown = "; ".join(others[:5]) + (f"; and {len(others) - 5} more" if len(others) > 5 else "")
     return [
-        f"the store has sessions of none of its nodes, which must have ended once these are down: {shown}. Is a node of"
-        " the service missing in the inventory?"
+        f"other clients use the store, and must disconnect before the outage: {shown}. Is a node of the service missing"
+        " in the inventory?"
     ]
 
 

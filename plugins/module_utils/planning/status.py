@@ -108,6 +108,8 @@ def _status(service: dict, is_only: bool) -> dict:
     holder = record.get("holder")
     state, do = _state(service, wrong, codes, is_only)
     up = list(service["up"].values())
+    unread = service["store"] is None and not record
+    no_lock = UNKNOWN if unread else "free"
     return {
         "state": state,
         "do": do,
@@ -116,8 +118,8 @@ def _status(service: dict, is_only: bool) -> dict:
         "timelock": _counter(service),
         "agree": NO if wrong else _agree(service, codes),
         "up": UNKNOWN if None in up else f"{sum(up)}/{len(up)}",
-        "lock": f"run {holder['run_id']}, {holder['user']}@{holder['host']}, {holder['since']}" if holder else "free",
-        "last_run": _last_run(record, state),
+        "lock": f"run {holder['run_id']}, {holder['user']}@{holder['host']}, {holder['since']}" if holder else no_lock,
+        "last_run": UNKNOWN if unread else _last_run(record, state),
         "alarming": bool(wrong),
         "codes": codes,
     }

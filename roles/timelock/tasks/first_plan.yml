@@ -25,10 +25,14 @@
     timelock_no_plan: >-
       plan-stale: There is no file {{ timelock_applied_plan | default('') }}.
       Run plan.yml with the same timelock_plan_file, and read the plan, before migrate.yml.
+    timelock_only_plan: >-
+      inventory-vars-invalid: --tags plan would run all of this playbook, since no tag selects a part of it. Nothing
+      was done. To see the plan, use --check in its place.
     timelock_hindrances: >-
       {{ [timelock_after_another] * (timelock_applied_plan is defined
                                      and hostvars['localhost'].timelock_has_applied | default(false))
          + [timelock_another_localhost] * (hostvars['localhost'].inventory_hostname != 'localhost')
+         + [timelock_only_plan] * (timelock_applied_plan is defined and ansible_run_tags | list == ['plan'])
          + [timelock_no_plan] * (timelock_applied_plan | default('') | length > 0
                                  and timelock_applied_plan | default('') | expanduser is not file) }}
     timelock_plan_looks: "{{ [timelock_host_looks] | atlasdb.timelock.host_looks(hostvars) }}"

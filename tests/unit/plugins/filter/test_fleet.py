@@ -192,3 +192,12 @@ def test_where_the_first_node_of_a_service_is_lost_the_verdict_has_what_another_
 def test_a_wave_of_no_service_is_an_error_in_words():
     with pytest.raises(AnsibleFilterError, match="timelock_waves"):
         fleet.service_waves({}, [0])
+
+
+def test_a_command_that_was_copied_from_an_sls_service_is_seen_to_be_that_services():
+    hostvars = {
+        "orders-1": {"atlasdb_service_manager": "sls", "atlasdb_service_unit": "/orders/"},
+        "users-1": {"atlasdb_service_manager": "command", "atlasdb_stop_command": "/orders/service/bin/init.sh stop"},
+    }
+    orders, users = fleet.fleet_nodes([*hostvars], hostvars)
+    assert orders["stop_command"] == users["stop_command"] != ""

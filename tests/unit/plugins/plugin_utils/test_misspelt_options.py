@@ -67,7 +67,7 @@ def test_a_variable_that_another_one_uses_is_somebodys_own():
 def test_what_was_typed_for_this_run_is_refused_and_what_the_inventory_says_is_warned_of():
     typed, written = given(timelock_skip_refusd=True), given("group orders", timelock_skip_refusd=True)
     assert (refuse_misspelt(written), warnings_of(typed)) == (None, [])
-    assert refuse_misspelt(typed).found.endswith("no option: timelock_skip_refusd (timelock_skip_refused?).")
+    assert refuse_misspelt(typed).found.endswith("unknown option: timelock_skip_refusd (timelock_skip_refused?).")
     (warning,) = warnings_of(written)
     assert "timelock_skip_refusd (group orders) is no option" in warning and "timelock_skip_refused" in warning
 

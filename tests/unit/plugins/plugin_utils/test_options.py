@@ -212,3 +212,11 @@ def test_a_version_of_which_yaml_makes_another_one_is_warned_of(written):
 def test_each_of_several_slips_keeps_its_advice():
     with pytest.raises(Refusal, match=r"remove that line\. Correct it\. A list"):
         refuse_options({"atlasdb_after_start_tasks": None, "timelock_waves": "many"}, value_of)
+
+
+@pytest.mark.parametrize("name", ["timelock_plan_file", "timelock_status_file"])
+def test_the_inventory_is_not_overwritten(tmp_path, name):
+    inventory = tmp_path / "prod.yml"
+    inventory.touch()
+    with pytest.raises(Refusal, match="is the inventory itself"):
+        refuse_options({name: str(inventory), "ansible_inventory_sources": [str(inventory)]}, value_of, OF_THE_PLAN)

@@ -105,3 +105,8 @@ def test_a_block_that_is_used_elsewhere_too_is_refused():
     install = forward()[0].replace("  timelock:", "  timelock: &tl").replace("server: {port: 8080}\n", "")
     with pytest.raises(Refusal, match="config-invalid"):
         back(install + "copy: *tl\n", None, Former(INSTALL.replace("8080", "1", 1)))
+
+
+def test_a_runtime_file_that_named_timelock_before_the_migration_does_not_after_the_way_back():
+    install, runtime = back(*forward(runtime=RUNTIME), Former(INSTALL))
+    assert (yaml.safe_load(install), runtime) == (yaml.safe_load(INSTALL), RUNTIME)

@@ -150,3 +150,10 @@ atlasdb:
   keyValueService: {type: relational, ddl: {type: postgres}, connection: *db}
 """
     assert read_config(text).kvs["database"] == "orders"
+
+
+def test_a_password_that_yaml_has_read_as_part_of_a_key_is_not_repeated(postgres):
+    in_the_file = postgres.replace("dbLogin:", '"dbPassword:hunter2":\n      dbLogin:')
+    for config in (read_config(in_the_file), read_config(postgres, overrides={"password:hunter2": None})):
+        (problem,) = config.problems
+        assert "assword:..." in problem[1] and "hunter2" not in f"{problem} {problem.do}"

@@ -162,6 +162,7 @@ def test_of_a_command_that_cannot_be_used_no_password_is_told(option, command):
         ("java -jar a.jar >/hunter2 2>&1 &", "stop", "has > in it"),
         ("start", "kill $(cat /run/x)", "atlasdb_stop_command has $( in it"),
         ("orders stop", "orders  stop", "are the same"),
+        ("orders stop", "orders start", "atlasdb_start_command ends with stop"),
         ("/bin/sh -c 'cd /opt && start > log &'", "stop --url=a&b --password=a>b;", None),
     ],
 )

@@ -610,6 +610,7 @@ def test_a_machine_that_the_inventory_names_twice_shows_by_the_file_that_both_na
         ({"config_path": "/opt/orders/install.yml"}, {"config_path": "/opt//orders/./install.yml"}),
         ({"pid_file": "/run/app.pid"}, {"pid_file": "/run/app.pid"}),
         ({"stop_command": "/opt/stop"}, {"stop_command": "/opt/stop"}),
+        ({"start_command": "/opt/start --key hunter2"}, {"start_command": "/opt/start --key hunter2"}),
     ],
 )
 def test_one_unit_or_file_that_two_nodes_spell_differently_is_one(one, other):
@@ -618,6 +619,18 @@ def test_one_unit_or_file_that_two_nodes_spell_differently_is_one(one, other):
     nodes[0].update(one)
     nodes[1].update(other)
     assert codes(plan(nodes)) == ["inventory-node-shared"]
+    assert "hunter2" not in str(plan(nodes))
+
+
+def test_a_file_that_the_service_does_not_name_is_noted_and_a_backup_is_refused():
+    nodes = [fleets.node(number) for number in (1, 2, 3)]
+    other = {"path": "/etc/install.yml.in", "named": "/etc/install.yml", "is_backup": False}
+    nodes[0]["look"]["probe"]["named_instead"] = [other]
+    (note,) = plan(nodes)["services"]["orders"]["notes"]
+    assert note.startswith("orders-1 runs with /etc/install.yml, and the inventory names /etc/install.yml.in.")
+    assert codes(plan(nodes)) == []
+    other.update(path="/etc/install.yml.bak", is_backup=True)
+    assert codes(plan(nodes)) == ["config-missing"]
 
 
 @pytest.mark.parametrize(

@@ -41,6 +41,12 @@ def test_a_service_that_nobody_has_touched_is_embedded():
     assert told["alarming"] == []
 
 
+def test_lock_and_last_run_are_unknown_where_the_store_was_not_read():
+    planned = plan_fleet([fleets.node(1, look=None)], {}, fleets.TIMELOCK, fleets.settings())
+    status = fleet_status(planned)["services"]["orders"]
+    assert (status["lock"], status["last_run"]) == ("?", "?")
+
+
 def test_a_service_that_cannot_be_migrated_is_embedded_all_the_same_and_the_reason_is_named():
     status, told = now(running=False)
     assert (status["state"], status["do"]) == ("embedded", "see node-unhealthy-before")
