@@ -37,7 +37,7 @@ def _require_known_options(timelock: object) -> None:
     """Refuse misspelt SSL options, which argument validation would not report under the inventory's name."""
     given = timelock.get("ssl") if isinstance(timelock, dict) else None
     known = TIMELOCK_BLOCK["options"]["ssl"]["options"]
-    names = f"It may have {', '.join(known)}."
+    names = f"It may have {', '.join(known)}. Each needs a colon and a space before its value."
     if given is not None and not isinstance(given, dict):
         raise Refusal("config-tls-missing", "timelock_client_ssl is no dictionary.", names)
     unknown = [key_name(key) for key in given or {} if key not in known]

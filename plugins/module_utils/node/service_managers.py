@@ -153,8 +153,8 @@ class PidCommand(Manager):
         if self.start == self.stop:
             return {"found": "atlasdb_start_command and atlasdb_stop_command are the same.", "do": "Correct one."}
         if self.start[-1:] == ["stop"] and self.stop[-1:] == ["start"]:
-            found = "atlasdb_start_command ends with stop, and atlasdb_stop_command with start."
-            return {"found": found, "do": "Swap them."}
+            swapped = "atlasdb_start_command ends with stop, and atlasdb_stop_command with start."
+            return {"found": swapped, "do": "Swap them."}
         return None
 
 

@@ -37,7 +37,7 @@ def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dic
     """What would be done with every service that is in the play.
 
     ``nodes`` are those of the group atlasdb_services, in its order: ``name``, ``service``, ``host``, ``port``,
-    ``config_path``, ``runtime_path``, ``unit``, ``pid_file``, ``start_command``, ``stop_command``,
+    ``is_local``, ``config_path``, ``runtime_path``, ``unit``, ``pid_file``, ``start_command``, ``stop_command``,
     ``adopt_namespace``, ``accept_unproven``, ``accept_identity``, ``migration``, ``is_new``, ``variables`` (those that
     belong to the service), ``named`` (see disputed_nodes) and ``look`` (the result of client_config_info, or None).
     ``stores`` has what was read of each service's store, and its ``known_clients``; ``timelock`` the same of TimeLock.

@@ -163,7 +163,7 @@ def _means(node: dict) -> dict:
 
 def _machine(node: dict) -> tuple:
     """A machine is identified by address and SSH port, since several machines may share an address."""
-    return node["host"], node["port"]
+    return ("127.0.0.1", "") if node.get("is_local") else (node["host"], node["port"])
 
 
 def shared_runtimes(services: dict, stores: dict) -> dict:

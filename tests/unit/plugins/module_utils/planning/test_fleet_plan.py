@@ -610,6 +610,7 @@ def test_a_machine_that_the_inventory_names_twice_shows_by_the_file_that_both_na
         ({"config_path": "/opt/orders/install.yml"}, {"config_path": "/opt//orders/./install.yml"}),
         ({"pid_file": "/run/app.pid"}, {"pid_file": "/run/app.pid"}),
         ({"stop_command": "/opt/stop"}, {"stop_command": "/opt/stop"}),
+        ({"is_local": True, "host": "a", "pid_file": "/pid"}, {"is_local": True, "host": "b", "pid_file": "/pid"}),
         ({"start_command": "/opt/start --key hunter2"}, {"start_command": "/opt/start --key hunter2"}),
     ],
 )
