@@ -775,7 +775,9 @@ def _listed(service: Service, without: int | None = None) -> dict:
     return {**service.kvs, "user": "listed", "password": "secret"}
 
 
-def test_the_rights_as_listed_are_enough_to_migrate_and_to_go_back(service, opened):
+def test_the_rights_as_listed_are_enough_to_migrate_and_to_go_back(service, opened, request):
+    # The record that this login makes is closed to the service's own.
+    request.addfinalizer(lambda: service.session.execute("DROP KEYSPACE IF EXISTS atlasdb_timelock"))
     service.put(TS, VX)
     store = opened(_listed(service))
     assert store.missing_rights() == [] and store.read().bound == V

@@ -58,10 +58,17 @@ def story(lab, tmp_path_factory):
         told = SimpleNamespace(fleet=services, before={node: node.config_path.read_bytes() for node in services.nodes})
         told.run = services.play("migrate.yml", **misleading)
         services.await_more_timestamps()
+        told.stores = {name: services.store(lab.services[name]) for name in MOVED}
+        told.old_tables = {name: _old_table(services, name) for name in MOVED}
         told.reverse = lambda: services.play("reverse.yml", **misleading)
         yield told
     finally:
         standby.stop()
+
+
+def _old_table(services: Fleet, name: str) -> list:
+    with services.lab.postgres.connect(name) as session:
+        return session.execute("SELECT last_allocated FROM public._timestamp").fetchall()
 
 
 def _name_both_servers(node: Node) -> None:
@@ -92,18 +99,15 @@ def _misleading(home: Path) -> dict[str, str]:
 @pytest.mark.parametrize("name", MOVED, ids=MOVED.values())
 def test_a_service_is_migrated_by_the_table_that_it_uses_and_an_old_one_is_left_alone(story, name):
     assert story.run.ok, story.run.tail
-    services = story.fleet
-    state, bound = services.store(services.lab.services[name])
+    state, bound = story.stores[name]
     assert state == INVALIDATED and bound > schemas.MOVED
-    with services.lab.postgres.connect(name) as session:
-        assert session.execute("SELECT last_allocated FROM public._timestamp").fetchall() == [(schemas.OLD,)]
+    assert story.old_tables[name] == [(schemas.OLD,)]
 
 
-def test_no_timestamp_goes_back_in_any_of_them_nor_where_a_standby_is_named_first(story):
+def test_no_timestamp_goes_back_in_any_of_them_and_they_return_to_the_tables_that_they_came_from(story):
+    """Also where a standby is named first."""
     story.fleet.assert_on_timelock()
 
-
-def test_they_go_back_to_the_tables_that_they_came_from(story):
     run = story.reverse()
     assert run.ok, run.tail
     services = story.fleet

@@ -133,16 +133,18 @@ def replay_all(replay, sets):
     return len(exchanges), found
 
 
-def test_every_recorded_exchange_with_the_dropwizard_server_is_answered_alike(dropwizard):
-    count, found = replay_all(Replay(dropwizard, "https://127.0.0.1:9421"), ("basic", "edge", "overflow"))
+def test_every_recorded_exchange_with_the_dropwizard_server_is_answered_alike(tmp_path):
+    with Cluster(tmp_path) as dropwizard:
+        count, found = replay_all(Replay(dropwizard, "https://127.0.0.1:9421"), ("basic", "edge", "overflow"))
     assert found == []
     assert count == 245
 
 
-def test_every_recorded_exchange_with_the_undertow_server_is_answered_alike(undertow):
-    replay = Replay(undertow, "https://127.0.0.1:9431/timelock/api")
-    replay.send("leader", "POST", "/timelock/api/tom/timestamp/fresh-timestamps?number=11", CURL, "")
-    count, found = replay_all(replay, ("undertow",))
+def test_every_recorded_exchange_with_the_undertow_server_is_answered_alike(tmp_path):
+    with Cluster(tmp_path, flavour="undertow", context_path="/timelock/api") as undertow:
+        replay = Replay(undertow, "https://127.0.0.1:9431/timelock/api")
+        replay.send("leader", "POST", "/timelock/api/tom/timestamp/fresh-timestamps?number=11", CURL, "")
+        count, found = replay_all(replay, ("undertow",))
     assert found == []
     assert count == 147
 
