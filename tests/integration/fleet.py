@@ -318,13 +318,13 @@ class Fleet:
 
     def await_more_timestamps(self, count: int = 20) -> None:
         """Until each node has taken so many more. Raises TimeoutError with what its log says."""
-        wanted = {node: _lines(self.lab, node) + count for node in self.nodes}
+        wanted = {node: requests_of(self.lab, node) + count for node in self.nodes}
         for node, number in wanted.items():
             self._await_timestamps(node, number)
 
     def _await_timestamps(self, node: Node, number: int) -> None:
         try:
-            wait_for(lambda: _lines(self.lab, node) >= number, f"{node.name} takes no timestamps", 120)
+            wait_for(lambda: requests_of(self.lab, node) >= number, f"{node.name} takes no timestamps", 120)
         except TimeoutError as error:
             raise TimeoutError(f"{error}\n{node.log()[-1500:]}") from None
 
@@ -501,7 +501,8 @@ def _old_mode(node: Node) -> str:
     return "leader" if node.service.leader else "embedded"
 
 
-def _lines(lab: Lab, node: Node) -> int:
+def requests_of(lab: Lab, node: Node) -> int:
+    """A count that grows with each request for timestamps that the node writes down."""
     folder = lab.layout.journal / node.service.name
     return sum(path.read_bytes().count(b"\n") for path in folder.glob(f"{node.name}-*.journal"))
 

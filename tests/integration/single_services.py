@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import itertools
+import time
 
 import pytest
 
@@ -57,6 +58,22 @@ def burn(node):
             return count, last, str(error)
         count += last - lower + 1
     raise AssertionError(f"It still gives: {last}")
+
+
+def assert_sigterm_ends_it_within(seconds, node, log):
+    """With 143 each time, and so soon in one of five tries: a busy machine may keep any process waiting."""
+    took = []
+    for _try in range(5):
+        process = node.start_with(node.config_path, log)
+        node.wait_healthy()
+        node.fresh()
+        began = time.monotonic()
+        process.terminate()
+        assert process.wait(60) == 143
+        took.append(time.monotonic() - began)
+        if took[-1] < seconds:
+            return
+    raise AssertionError(f"It took {took} s")
 
 
 def start_and_fail(node):

@@ -236,13 +236,15 @@ def test_an_invalidation_whose_coordinator_is_paused_in_the_middle_is_read_back(
     store = opened(service.kvs)
     last = service.replicas()[-1]
     host = host_of(store, cluster.addresses[last])
+    pausing = threading.Timer(milliseconds / 1000, cluster.pause, [last])
 
     def act(send):
-        threading.Timer(milliseconds / 1000, cluster.pause, [last]).start()
+        pausing.start()
         return send(host)
 
     in_the_cas(monkeypatch, act)
     change = store.invalidate(V, None)
+    pausing.join()
     assert (change.changed, change.after.state, change.after.backup) == (True, "invalidated", V)
     cluster.resume(last)
     assert opened(service.kvs).read() == change.after

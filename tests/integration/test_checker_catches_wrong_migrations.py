@@ -10,12 +10,10 @@ here.
 
 from __future__ import annotations
 
-import time
-
 import pytest
 
 import cassandra_here
-from fleet import wait_for
+from fleet import requests_of, wait_for
 from lab import by_hand, clusters
 from lab.lab import Lab, services_named
 from lab.layout import POSTGRES
@@ -51,7 +49,7 @@ def started(lab, kind):
         services.extend(lab.services[name] for name in names)
         for service in services:
             service.load(100, 10)
-        time.sleep(0.7)
+            await_load(lab, service)
         return services
 
     yield start
@@ -63,6 +61,12 @@ def started(lab, kind):
 def service(started, request):
     (made,) = started(f"orders_{request.node.originalname.removeprefix('test_')}"[:30].strip("_"))
     return made
+
+
+def await_load(lab, service):
+    """Until each node has made some more requests."""
+    wanted = {node: requests_of(lab, node) + 30 for node in service.nodes}
+    wait_for(lambda: all(requests_of(lab, node) >= wanted[node] for node in wanted), f"load on {service.name}", 60)
 
 
 def stop(lab, service):
@@ -93,7 +97,7 @@ def take_more_than(lab, service, number):
 
 def verdict(lab, service):
     """The checker's report after some load."""
-    time.sleep(0.7)
+    await_load(lab, service)
     service.load(0, 1)
     return report_of(lab, service)
 
@@ -158,7 +162,7 @@ def test_stale_backup(lab, service):
 def test_too_small_ts(lab, service):
     """TS is a timestamp that was fresh while nodes still ran."""
     fresh = service.nodes[0].fresh()
-    time.sleep(0.5)
+    await_load(lab, service)
     stop(lab, service)
     by_hand.fast_forward(lab, service.name, fresh)
     by_hand.store(lab, service.name).invalidate()

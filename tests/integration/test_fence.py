@@ -170,13 +170,12 @@ def test_a_login_with_sessions_in_another_database_is_seen(fenced, opened):
 
 def test_a_session_that_does_not_end_is_named(locked, monkeypatch):
     monkeypatch.setattr(postgres, "SESSIONS_END_SECONDS", 0.3)
-    locked.session()
-    (process,) = locked.run_as_superuser("SELECT pid FROM pg_stat_activity WHERE usename = 'orders'")
-    os.kill(process[0], signal.SIGSTOP)
+    backend = locked.session().info.backend_pid
+    os.kill(backend, signal.SIGSTOP)
     try:
         refusal = refused(lambda: change(locked, "disabled"))
     finally:
-        os.kill(process[0], signal.SIGCONT)
+        os.kill(backend, signal.SIGCONT)
     assert refusal.code == "fence-open" and "1 of orders (PostgreSQL JDBC Driver)" in refusal.found
     assert not may_log_in(locked)
 

@@ -10,13 +10,13 @@ import os
 import signal
 import subprocess
 import sys
-import time
 from pathlib import Path
 
 import pytest
 import yaml
 
 import hosts_here
+from fleet import wait_for
 from lab.hosts import fleet, image, network
 from lab.hosts.fleet import PLACES, Hosts, destroy_orphans
 from lab.playbooks import environment
@@ -91,13 +91,11 @@ def test_a_host_is_cut_off_and_reached_again(hosts):
         connect = f"exec 3<>/dev/tcp/{hosts['one'].address}/22"
         return hosts["two"].run("timeout", "1", "bash", "-c", connect, check=False).returncode == 0
 
-    assert reached()
+    wait_for(reached, "it is reached", 60)
     hosts["one"].cut_off()
     assert not reached()
     hosts["one"].link_up()
-    deadline = time.monotonic() + 10
-    while not reached():
-        assert time.monotonic() < deadline
+    wait_for(reached, "it is reached again", 60)
 
 
 def test_they_reach_nothing_of_this_machine(hosts):

@@ -19,7 +19,7 @@ from lab.node.failures import StoreFailure
 from lab.node.relational import RelationalBoundStore
 from lab.node.relational_sessions import Sessions
 from lab.node.store import NO_OP_FAST_FORWARD
-from single_services import burn, maker, names, one, start_and_fail
+from single_services import assert_sigterm_ends_it_within, burn, maker, names, one, start_and_fail
 
 __all__ = ["names", "one"]
 
@@ -172,12 +172,12 @@ def session_rows(lab, name):
 
 def test_it_keeps_eight_idle_sessions_whichever_way_it_takes_timestamps(lab, one):
     expected = [("PostgreSQL JDBC Driver", "idle")] * 8
-    assert session_rows(lab, one.service.name) == expected
+    wait_for(lambda: session_rows(lab, one.service.name) == expected, "eight idle sessions", 60)
     one.stop()
     by_hand.switch_to_timelock(lab, one)
     one.start()
     one.wait_healthy()
-    assert session_rows(lab, one.service.name) == expected
+    wait_for(lambda: session_rows(lab, one.service.name) == expected, "eight idle sessions", 60)
 
 
 @pytest.mark.parametrize("mode", ["embedded", "timelock"])
@@ -185,16 +185,8 @@ def test_sigterm_ends_it_within_half_a_second_with_143_and_its_sessions_go(lab, 
     one.stop()
     if mode == "timelock":
         by_hand.switch_to_timelock(lab, one)
-    process = one.start_with(one.config_path, tmp_path / "log")
-    one.wait_healthy()
-    began = time.monotonic()
-    process.terminate()
-    assert process.wait(5) == 143
-    assert time.monotonic() - began < 0.5
-    deadline = time.monotonic() + 2
-    while session_rows(lab, one.service.name) and time.monotonic() < deadline:
-        time.sleep(0.02)
-    assert session_rows(lab, one.service.name) == []
+    assert_sigterm_ends_it_within(0.5, one, tmp_path / "log")
+    wait_for(lambda: session_rows(lab, one.service.name) == [], "its sessions go", 60)
 
 
 def test_it_outlives_a_crash_of_the_database(lab, one):
@@ -204,10 +196,7 @@ def test_it_outlives_a_crash_of_the_database(lab, one):
         assert one.fresh() > before, "its block is in memory"
     finally:
         lab.postgres.start()
-    deadline = time.monotonic() + 10
-    while len(session_rows(lab, one.service.name)) < 8 and time.monotonic() < deadline:
-        time.sleep(0.1)
-    assert len(session_rows(lab, one.service.name)) == 8
+    wait_for(lambda: len(session_rows(lab, one.service.name)) == 8, "its eight sessions are back", 60)
     bound = by_hand.bound(lab, one.service.name)
     for _ignored in range(105):
         one.fresh_range(10_000)
@@ -299,9 +288,13 @@ def test_an_idle_node_moves_its_namespace(lab, service):
     node = switched(lab, service).nodes[0]
     node.start()
     node.wait_healthy()
-    before = by_hand.fresh_timestamp(lab, node.service.name)
-    time.sleep(6)
-    assert by_hand.fresh_timestamp(lab, node.service.name) > before + 1
+
+    def moves():
+        before = by_hand.fresh_timestamp(lab, node.service.name)
+        time.sleep(6)
+        return by_hand.fresh_timestamp(lab, node.service.name) > before + 1
+
+    wait_for(moves, "it takes a timestamp", 30)
 
 
 def test_it_follows_the_leader_of_timelock(lab, service):

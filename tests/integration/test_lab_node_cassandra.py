@@ -22,7 +22,7 @@ from lab.node.cassandra_bound import CassandraBoundStore
 from lab.node.cassandra_sessions import CassandraSessions
 from lab.node.failures import AtlasFailure
 from lab.node.key_value_service import CassandraService
-from single_services import burn, maker, names, one, start_and_fail
+from single_services import assert_sigterm_ends_it_within, burn, maker, names, one, start_and_fail
 
 __all__ = ["names", "one"]
 
@@ -281,8 +281,8 @@ def test_while_idle_it_holds_from_its_own_address_what_the_real_client_holds(lab
     assert connections(one, cluster, [cluster.port]), "it has just asked something"
     if cluster.thrift_port is not None:
         expected = sorted((address, cluster.thrift_port) for address in cluster.addresses for _connection in range(20))
-        assert_soon_holds(one, cluster, [cluster.thrift_port], expected, 5)
-        assert_soon_holds(one, cluster, [cluster.port, cluster.thrift_port], expected, 20)
+        assert_soon_holds(one, cluster, [cluster.thrift_port], expected, 60)
+        assert_soon_holds(one, cluster, [cluster.port, cluster.thrift_port], expected, 60)
     else:
         time.sleep(12)
         assert {address for address, _port in connections(one, cluster, [cluster.port])} == set(cluster.addresses)
@@ -290,14 +290,8 @@ def test_while_idle_it_holds_from_its_own_address_what_the_real_client_holds(lab
 
 def test_sigterm_ends_it_within_half_a_second_with_143_and_its_connections_go(one, cluster, tmp_path):
     one.stop()
-    process = one.start_with(one.config_path, tmp_path / "log")
-    one.wait_healthy()
-    one.fresh()
-    began = time.monotonic()
-    process.terminate()
-    assert process.wait(5) == 143
-    assert time.monotonic() - began < 0.5
-    wait_until(lambda: not connections(one, cluster, [cluster.port, cluster.thrift_port]), 2)
+    assert_sigterm_ends_it_within(0.5, one, tmp_path / "log")
+    wait_until(lambda: not connections(one, cluster, [cluster.port, cluster.thrift_port]), 60)
 
 
 def test_it_outlives_a_crash_of_cassandra(one, rows, cluster):

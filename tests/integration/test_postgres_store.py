@@ -449,6 +449,7 @@ def with_a_role(database):
 
 
 def test_a_login_that_works_as_another_role_sees_where_its_own_sessions_come_from(with_a_role, opened):
+    await_alone(with_a_role)
     with_a_role.session()
     (session,) = opened(with_a_role.kvs).sessions([])
     assert (session["user"], session["address"]) == ("orders", "127.0.0.1")
@@ -582,7 +583,7 @@ class Wire:
     """A proxy before the server that cuts the connection at the first COMMIT of a transaction that writes.
 
     ``how``: "before" the server has it; "after" the server has answered; "late", the client is cut off at once and the
-    server gets it half a second later; "silent", the answer never comes, and the connection stays.
+    server gets it by ``deliver``; "silent", the answer never comes, and the connection stays.
     """
 
     def __init__(self, port: int, how: str):
@@ -591,6 +592,7 @@ class Wire:
         self._listener = socket.create_server(("127.0.0.1", 0))
         self.port = self._listener.getsockname()[1]
         self._swallowing = None
+        self._late = []
         self._sockets = [self._listener]
         self._start(self._accept)
 
@@ -598,6 +600,13 @@ class Wire:
         for made in self._sockets:
             _end(made)
             made.close()
+
+    def deliver(self):
+        """Send the COMMIT that is late, and give the server a moment for it."""
+        for server, data in self._late:
+            with contextlib.suppress(OSError):
+                server.sendall(data)
+        time.sleep(0.3)
 
     def _start(self, work, *arguments):
         threading.Thread(target=work, args=arguments, daemon=True).start()
@@ -627,12 +636,7 @@ class Wire:
         if how == "before":
             _end(server)
         elif how == "late":
-            _end(client)
-            time.sleep(0.5)
-            with contextlib.suppress(OSError):
-                server.sendall(data)
-            time.sleep(0.2)
-            _end(server)
+            self._late.append((server, data))
         else:
             self._swallowing = server
             server.sendall(data)
@@ -660,11 +664,11 @@ def _end(connection):
 
 @pytest.fixture
 def wired(database, opened):
-    """A store behind a wire, and the wire."""
+    """Makes a store behind a wire, which is its ``wire`` then."""
     with contextlib.ExitStack() as stack:
 
         def make(how):
-            wire = Wire(database.server.port, how)
+            wire = make.wire = Wire(database.server.port, how)
             stack.callback(wire.close)
             return opened({**database.kvs, "port": wire.port})
 
@@ -672,28 +676,29 @@ def wired(database, opened):
 
 
 @pytest.mark.parametrize("how", ["after", "silent"])
-def test_a_commit_whose_answer_is_lost_is_read_back_as_done(database, wired, hasty, how):
+def test_a_commit_whose_answer_is_lost_is_read_back_as_done(database, wired, monkeypatch, how):
+    monkeypatch.setattr(postgres_connection, "ANSWER_SECONDS", 1.5)
     change = wired(how).invalidate(1010001, None)
     assert (change.changed, change.before.bound, change.after.backup) == (True, 1010001, 1010001)
 
 
 @pytest.mark.parametrize("how", ["before", "late"])
-def test_a_commit_that_never_arrived_is_read_back_as_not_done_and_cannot_come_late(database, opened, wired, hasty, how):
+def test_a_commit_that_never_arrived_is_read_back_as_not_done_and_cannot_come_late(database, opened, wired, how):
     refusal = refused(wired(how).invalidate, 1010001, None)
     assert refusal.code == "kvs-unreachable"
     assert "not made" in refusal.found
-    time.sleep(0.8)
+    wired.wire.deliver()
     assert opened(database.kvs).read().bound == 1010001
 
 
-def test_a_lost_session_is_ended_also_where_the_login_works_as_another_role(with_a_role, opened, wired, hasty):
+def test_a_lost_session_is_ended_also_where_the_login_works_as_another_role(with_a_role, opened, wired):
     assert "not made" in refused(wired("late").invalidate, 1010001, None).found
-    time.sleep(0.8)
+    wired.wire.deliver()
     assert opened(with_a_role.kvs).read().bound == 1010001
 
 
 @pytest.mark.parametrize("how", ["before", "after", "late"])
-def test_a_restore_whose_answer_is_lost_says_the_truth(database, opened, wired, hasty, how):
+def test_a_restore_whose_answer_is_lost_says_the_truth(database, opened, wired, how):
     opened(database.kvs).invalidate(1010001, None)
     store = wired(how)
     if how == "after":
@@ -715,13 +720,13 @@ def test_a_change_that_nobody_could_read_back_is_not_told_as_refused(database, o
 
 
 @pytest.mark.parametrize("how", ["before", "after", "late"])
-def test_a_lock_whose_answer_is_lost_is_taken_once(database, wired, hasty, how):
+def test_a_lock_whose_answer_is_lost_is_taken_once(database, wired, how):
     record = wired(how).take_lock({**HOLDER, "run_id": "one"}, "orders", None)
     assert (record.epoch, record.holder["run_id"]) == (1, "one")
 
 
 @pytest.mark.parametrize("how", ["before", "after", "late"])
-def test_a_release_whose_answer_is_lost_is_done_once(database, opened, wired, hasty, how):
+def test_a_release_whose_answer_is_lost_is_done_once(database, opened, wired, how):
     opened(database.kvs).take_lock({**HOLDER, "run_id": "one"}, "orders", None)
     record = wired(how).note(Guard("one", 1), {"numbers": {"bound": 5}}, True)
     assert (record.epoch, record.holder, record.highest()) == (1, None, 5)

@@ -22,7 +22,7 @@ PLAYS = "Take each service through its steps by itself, several at a time"
 
 
 def _journal(path: Path) -> list[dict]:
-    return [json.loads(line) for line in path.read_text().splitlines()]
+    return [json.loads(line) for line in path.read_text().splitlines(keepends=True) if line.endswith("\n")]
 
 
 def _last(services: Fleet, ending: str) -> Path:
