@@ -111,7 +111,7 @@ def refused(lab, tmp_path_factory):
                 group["vars"].update(variables[name])
 
         services.write(change)
-        yield services.refused(), named, words
+        return services.refused(), named, words
 
 
 @pytest.mark.refuses(*{*MISTAKES.values()})
@@ -156,7 +156,7 @@ def test_a_client_that_the_inventory_does_not_know_is_refused(one):
 
 
 @pytest.mark.refuses("kvs-record-at-risk")
-def test_records_with_fewer_copies_than_the_service_are_refused_until_what_the_plan_says_is_done(one):
+def test_records_with_fewer_copies_than_the_service_are_refused_until_what_the_plan_says_is_done(one, request):
     """In a data centre that the cluster has not."""
 
     def define(statement: str) -> None:
@@ -166,9 +166,11 @@ def test_records_with_fewer_copies_than_the_service_are_refused_until_what_the_p
         finally:
             session.cluster.shutdown()
 
-    elsewhere = "KEYSPACE {} atlasdb_timelock WITH replication = {{'class': 'NetworkTopologyStrategy', 'elsewhere': 1}}"
-    define(f"CREATE {elsewhere.format('IF NOT EXISTS')}")
-    define(f"ALTER {elsewhere.format('')}")
+    # Nobody could read other tests' records in it.
+    drop = "DROP KEYSPACE IF EXISTS atlasdb_timelock"
+    define(drop)
+    request.addfinalizer(lambda: define(drop))
+    define("CREATE KEYSPACE atlasdb_timelock WITH replication = {'class': 'NetworkTopologyStrategy', 'elsewhere': 1}")
     run = one.refused()
     assert _codes(run, one.services[0]) == ["kvs-record-at-risk"], run.reasons or run.tail
     define(re.search("ALTER KEYSPACE [^;]*", run.reasons[0])[0])

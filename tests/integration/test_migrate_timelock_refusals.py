@@ -29,9 +29,9 @@ __all__ = ["lab"]
 pytestmark = only_wide
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def one(lab, tmp_path_factory):
-    """A service that every test leaves as it was."""
+    """A service of the test's own: a run that gets past the plan leaves a namespace, and its servers on record."""
     with fleet(lab, tmp_path_factory.mktemp("fleet"), 1) as services:
         services.set(timelock_timeout=3)
         yield services
@@ -117,7 +117,6 @@ def test_the_plan_refuses_the_path_of_another_program_on_the_servers(one):
     assert any(": timelock-not-timelock: " in reason and urls[0] in reason for reason in run.reasons), run.reasons
     after["namespaced calls"] = [call for call in after["namespaced calls"] if not call.startswith("/another/")]
     assert after == before | {"reports": True}
-    one.load()
 
 
 @pytest.mark.refuses("timelock-clusters-differ")
@@ -144,16 +143,12 @@ def test_the_plan_refuses_an_inventory_without_nodes_and_has_nothing_to_report(o
     one.write(lambda everything: everything["children"].update(atlasdb_services={}))
     one.load(0)
     before = one.look()
-    try:
-        run, status = one.play("migrate.yml"), one.play("status.yml")
-    finally:
-        one.set(timelock_timeout=3)
+    run, status = one.play("migrate.yml"), one.play("status.yml")
     assert not run.ok and not status.ok
     assert any(line.startswith("inventory-empty: ") for line in status.said()), status.tail
     assert [reason.split(": ")[0] for reason in run.reasons] == ["inventory-empty"], run.tail
     assert "The report " not in run.output
     assert one.look() == before
-    one.load()
 
 
 def _refused_before_the_stop(services: Fleet, *arguments: str) -> list[str]:
@@ -206,9 +201,9 @@ def test_servers_of_two_clusters_are_refused_before_anything_stops(lab, tmp_path
 
 
 @contextlib.contextmanager
-def _two_clusters(lab: Lab, folder: Path) -> Iterator[tuple[str, str]]:
-    """A list of two servers of the lab's, and one of another cluster, which leads elsewhere."""
-    ours, leader = lab.settings.timelock_urls, lab.timelock.wake("anybody")
+def _two_clusters(lab: Lab, folder: Path, urls: list[str] | None = None) -> Iterator[tuple[str, str]]:
+    """A list of two servers of the lab's, by `urls` if given, and one of another cluster, which leads elsewhere."""
+    ours, leader = urls or lab.settings.timelock_urls, lab.timelock.wake("anybody")
     with Cluster(folder) as another:
         follower = another.urls[another.wake("somebody") - 1]
         yield _servers([ours[leader], ours[leader - 1], follower])
@@ -254,20 +249,26 @@ def test_a_service_is_put_back_when_the_timestamps_of_timelock_do_not_increase(o
 @pytest.mark.refuses("timelock-no-leader", "timelock-clusters-differ")
 def test_of_a_namespace_that_is_the_services_own_already_that_is_refused_by_the_plan(one, tmp_path):
     """An earlier run has put the service back after it had asked for the namespace."""
-    run = one.play("migrate.yml", "-e", "timelock_window_limit=0.01")
-    assert run.codes == ["window-too-long"], run.tail
     asked = (one.services[0].name,)
-    with proxies(one.lab.settings.timelock_urls, _nobody_leads) as urls:
+    leaderless = threading.Event()
+
+    def alter(target: str, status: int, body: bytes) -> tuple[int, bytes]:
+        return (_nobody_leads if leaderless.is_set() else _as_it_is)(target, status, body)
+
+    # It is the service's own only on the servers that are on record, so all runs go by the same proxies.
+    with proxies(one.lab.settings.timelock_urls, alter) as urls:
+        run = one.play("migrate.yml", *_servers(urls), "-e", "timelock_window_limit=0.01")
+        assert run.codes == ["window-too-long"], run.tail
+        with _two_clusters(one.lab, tmp_path / "another", urls) as mixed:
+            codes, reasons = _refused_by_the_plan(one, *mixed, asked=asked)
+        assert "timelock-clusters-differ" in codes, reasons
+        leaderless.set()
         codes, reasons = _refused_by_the_plan(one, *_servers(urls), asked=asked)
-    assert "timelock-no-leader" in codes, reasons
-    with _two_clusters(one.lab, tmp_path / "another") as mixed:
-        codes, reasons = _refused_by_the_plan(one, *mixed, asked=asked)
-    assert "timelock-clusters-differ" in codes, reasons
+        assert "timelock-no-leader" in codes, reasons
 
 
 @pytest.mark.refuses("timelock-stuck")
 def test_a_namespace_that_was_fast_forwarded_too_far_is_refused_by_the_plan(lab, tmp_path):
-    """The last here: its namespace is lost."""
     with fleet(lab, tmp_path, 1) as services:
         services.set(timelock_timeout=3, timelock_adopt_namespace=True)
         namespace = services.services[0].name

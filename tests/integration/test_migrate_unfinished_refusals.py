@@ -52,10 +52,13 @@ class Unfinished:
             lambda everything: change(everything["children"]["atlasdb_services"]["children"][service.name])
         )
 
-    def look(self) -> tuple:
-        """The whole world, with all servers in it."""
+    def look(self) -> dict:
+        """The whole world, with all servers in it, and how the nodes serve."""
         names = [service.name for service in self.fleet.services]
-        return but_questions(self.fleet.look(), *names), [dump("pg_dumpall", server) for server in self.servers]
+        return but_questions(self.fleet.look(), *names) | {
+            "servers": [dump("pg_dumpall", server) for server in self.servers],
+            "modes": self.fleet.modes(),
+        }
 
     def a_bound_that_went_down(self, service: Service) -> str:
         store = by_hand.store(self.lab, service.name)
@@ -156,11 +159,11 @@ def test_the_next_run_after_one_that_was_killed_refuses(refused, make):
 
 @pytest.mark.refuses(*{code for code, _nodes in UNFINISHED.values()})
 def test_it_changes_nothing_and_lets_no_node_come_up(refused):
-    run, named, _words, before, after, _services = refused
+    run, _named, _words, before, after, _services = refused
     assert not run.ok
     assert run.begun() == []
     assert after == before
-    assert {node.mode() for service in named.values() for node in service.nodes} == {None}
+    assert set(after["modes"].values()) == {None}
 
 
 def test_a_standby_that_had_everything_and_was_promoted_is_gone_on_with_where_its_operator_says_so(refused):
@@ -189,8 +192,9 @@ def test_a_bound_that_went_down_is_raised_by_hand_once_the_lock_of_the_dead_run_
     _run, named, _words, _before, _after, services = refused
     service = named[Unfinished.a_bound_that_went_down]
     with services.lab.postgres.connect(service.name) as session:
-        elsewhere = "UPDATE atlasdb_timelock.record SET holder = holder || '{\"host\": \"ops-9\"}' RETURNING holder"
-        ((holder,),) = session.execute(elsewhere).fetchall()
+        elsewhere = json.dumps({"host": "ops-9", "boot_id": "that of ops-9"})
+        moved = "UPDATE atlasdb_timelock.record SET holder = holder || %s::jsonb RETURNING holder"
+        ((holder,),) = session.execute(moved, [elsewhere]).fetchall()
     _of_nodes_on_timelock, raise_it = _of_the_runbook("Somebody restored a backup", "timestamp_restore")
     locked = _by_hand(services, service, tmp_path, [raise_it])
     assert (locked.ok, locked.codes) == (False, ["operator-locked"]), locked.tail
@@ -225,10 +229,10 @@ def _by_hand(services: Fleet, service: Service, folder: Path, tasks: list[dict])
     return services.play(os.path.relpath(playbook, playbooks.ROOT / "playbooks"))
 
 
-@pytest.fixture(scope="module")
-def migrated(lab, tmp_path_factory) -> Iterator[tuple[Fleet, str]]:
-    """A service that was migrated, and what its node's file said before; every test leaves it migrated."""
-    with fleet(lab, tmp_path_factory.mktemp("fleet"), 1) as services:
+@pytest.fixture
+def migrated(lab, tmp_path) -> Iterator[tuple[Fleet, str]]:
+    """A service that was migrated, and what its node's file said before."""
+    with fleet(lab, tmp_path, 1) as services:
         old = services.nodes[0].config_path.read_text()
         services.migrate()
         services.assert_migrated()

@@ -63,7 +63,7 @@ def refused(lab, tmp_path_factory):
         named = dict(zip(MISTAKES, found.services, strict=True))
         words = {make: make(found, service) for make, service in named.items()}
         names = tuple(service.name for service in found.services)
-        yield found.refused(playbook="reverse.yml", asked=names), named, words
+        return found.refused(playbook="reverse.yml", asked=names), named, words
 
 
 @pytest.mark.refuses(*{code for code, _nodes in MISTAKES.values()})
@@ -145,10 +145,9 @@ def test_one_that_is_idle_is_looked_for_until_it_takes_its_next_where_cassandra_
         (service,) = services.services
         services.migrate()
         services.set(timelock_quiet_seconds=1, timelock_idle_seconds=60, timelock_kvs_known_clients=["192.0.2.7"])
-        with services.paused(moment_of("before", "reverse_restore", taking), playbook="reverse.yml") as run:
-            later = threading.Timer(3, by_hand.fresh_timestamp, [lab, service.name])
-            later.start()
-        later.join()
+        moment = moment_of("before", "reverse_restore", taking)
+        with contextlib.ExitStack() as ending, services.paused(moment, playbook="reverse.yml") as run:
+            ending.enter_context(_used(services, service, 3))
         assert not run.ok and "timelock-not-quiet" in run.codes, run.tail
         assert services.store(service)[0] == INVALIDATED
         services.set(timelock_quiet_seconds=1, timelock_kvs_known_clients=["192.0.2.7"])
