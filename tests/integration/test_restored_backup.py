@@ -30,6 +30,15 @@ def _kvs(service: Service) -> dict:
     return read_config(service.nodes[0].config_path.read_text(), None, version=service.settings.version).kvs
 
 
+def _empty_punch_table(services: Fleet, service: Service) -> None:
+    """A backup of the whole store has nothing of what the nodes wrote down by wall clock since."""
+    if service.settings.store == CASSANDRA:
+        by_hand.store(services.lab, service.name).run(f'TRUNCATE "{service.name}"."_punch"')
+    else:
+        with services.lab.postgres.connect(service.name) as session:
+            session.execute("TRUNCATE _punch")
+
+
 def _says(services: Fleet, service: Service, *words: str) -> bool:
     """Whether status.yml ends well, having said of the service all of `words` in its row."""
     run = services.play("status.yml", *FRESH)
@@ -80,6 +89,8 @@ def test_the_store_of_an_embedded_service_is_brought_above_all_that_is_on_record
         service.stop()
         number = services.store(service)[1]
         by_hand.store(lab, service.name).write_bound(number - 5_000_000)
+        assert not _says(services, service, "wrong", "see bound-contradicted")
+        _empty_punch_table(services, service)
         assert not _says(services, service, "wrong", "see bound-below-record")
         assert any("bound-below-record" in reason for reason in services.play("migrate.yml").reasons)
 
@@ -90,7 +101,7 @@ def test_the_store_of_an_embedded_service_is_brought_above_all_that_is_on_record
         assert (raised["changed"], raised["bound"]) == (True, number + 10_000_000), raised
         service.start()
         service.wait_healthy()
-        assert _says(services, service, "embedded", "migrate.yml")
+        assert _says(services, service, "embedded", "playbooks/migrate.yml")
         services.migrate()
         services.assert_migrated()
 
@@ -113,6 +124,6 @@ def test_a_service_that_was_taken_back_by_hand_beside_its_backup_is_opened_and_g
         assert status.ok and any("took the service back by hand" in line for line in status.said()), status.tail
         opened = call(timestamp_restore, kvs=_kvs(service), at_least=str(number), accept_unproven="taken back by hand")
         assert (opened["changed"], opened["state"]) == (True, "active") and opened["bound"] >= number, opened
-        assert _says(services, service, "embedded", "migrate.yml")
+        assert _says(services, service, "embedded", "playbooks/migrate.yml")
         services.migrate()
         services.assert_migrated()
