@@ -78,6 +78,8 @@ def story(lab, tmp_path_factory):
         told.repair = services.play("repair.yml", *ACCEPTED)
         told.report, told.page = services.report()
         told.again = services.play("repair.yml", *ACCEPTED)
+        told.modes = services.modes()
+        told.stores = {service: services.store(service) for service in services.services}
         yield told
 
 
@@ -114,8 +116,8 @@ def test_it_is_repaired_and_serves_on_timelock(story):
     assert story.repair.ok, story.repair.tail
     services = [story.named[make] for make in REPAIRED]
     for service in services:
-        assert [node.mode() for node in service.nodes] == ["timelock"]
-        state, number = story.fleet.store(service)
+        assert [story.modes[node.name] for node in service.nodes] == ["timelock"]
+        state, number = story.stores[service]
         assert state == "invalidated"
         assert by_hand.fresh_timestamp(story.fleet.lab, service.name) > number
 
@@ -139,8 +141,8 @@ def test_services_of_which_there_is_nothing_to_repair_are_left_alone(story):
     for make in (begun, untouched):
         service = story.named[make]
         assert f"{service.name}: left alone" in story.repair.verdict
-        assert [node.mode() for node in service.nodes] == ["embedded"]
-        assert story.fleet.store(service)[0] == "active"
+        assert [story.modes[node.name] for node in service.nodes] == ["embedded"]
+        assert story.stores[service][0] == "active"
 
 
 def test_a_second_repair_changes_nothing(story):

@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+
 import pytest
 
 import hosts_here
@@ -32,10 +34,26 @@ def servers(hosts, tmp_path_factory):
 
 
 @pytest.fixture(scope="module")
-def cluster(servers):
-    """Founded, with OLD."""
+def founded(servers):
+    """How each server was when the cluster had just been founded, with OLD."""
     run = servers.play(OLD)
     assert run.ok, run.tail
+    return [
+        SimpleNamespace(
+            configuration=servers.configuration(name),
+            record=servers.record(name),
+            current=servers.file(name, "current").readlink().name,
+            starts=servers.hosts[name].run("journalctl", "--unit=timelock", "--grep=Started").stdout.count("Started"),
+        )
+        for name in NAMES
+    ]
+
+
+@pytest.fixture
+def cluster(servers, founded):
+    """It serves, with OLD or NEW, and systemd counts no start of an earlier test against its limit."""
+    for name in NAMES:
+        servers.hosts[name].run("systemctl", "reset-failed", "timelock")
     return servers
 
 
@@ -44,13 +62,12 @@ def modes(host, *paths):
     return dict(zip(paths, found, strict=True))
 
 
-def test_a_cluster_is_founded_and_has_been_started_again_as_one_that_is_not_new(cluster):
-    for name in NAMES:
-        assert cluster.configuration(name)["install"]["paxos"]["is-new-service"] is False
-        assert (cluster.record(name)["state"], cluster.record(name)["version"]) == ("serving", OLD)
-        assert cluster.file(name, "current").readlink().name == OLD
-        restarts = cluster.hosts[name].run("journalctl", "--unit=timelock", "--grep=Started").stdout
-        assert restarts.count("Started") == 2, "once as new, and once as what it is"
+def test_a_cluster_is_founded_and_has_been_started_again_as_one_that_is_not_new(founded):
+    for server in founded:
+        assert server.configuration["install"]["paxos"]["is-new-service"] is False
+        assert (server.record["state"], server.record["version"]) == ("serving", OLD)
+        assert server.current == OLD
+        assert server.starts == 2, "once as new, and once as what it is"
 
 
 def test_the_run_ends_with_the_proof_that_they_are_one_cluster(cluster):
@@ -98,7 +115,8 @@ def test_a_server_that_cannot_start_is_given_up_until_the_next_run(cluster):
     finally:
         host.run("chmod", "755", "/usr/lib/jvm/lab/bin/openssl")
         hurried.unlink()
-    run = cluster.play(OLD)
+        host.run("systemctl", "daemon-reload")
+    run = cluster.play(cluster.version)
     assert run.ok, run.tail
     assert cluster.process("tl-2") != "0"
 
@@ -116,12 +134,14 @@ def test_secrets_are_the_server_s_own(cluster):
 
 def test_a_second_run_changes_nothing_and_restarts_nobody(cluster):
     before = cluster.processes()
-    run = cluster.play(OLD)
+    run = cluster.play(cluster.version)
     assert run.ok and not run.changed, (run.changed, run.tail)
     assert cluster.processes() == before
 
 
 def test_an_upgrade_loses_no_timestamp_and_keeps_a_backup_of_each_server(cluster):
+    cluster.bring_to(OLD)
+    earlier = {path for name in NAMES for path in cluster.file(name, "backups").glob("*")}
     before = cluster.fresh("orders")
     with cluster.load("orders") as taken:
         run = cluster.play(NEW)
@@ -130,7 +150,7 @@ def test_an_upgrade_loses_no_timestamp_and_keeps_a_backup_of_each_server(cluster
     assert cluster.fresh("orders") > taken[-1]
     for name in NAMES:
         assert (cluster.record(name)["version"], cluster.file(name, "current").readlink().name) == (NEW, NEW)
-        (backup,) = cluster.file(name, "backups").glob(f"{OLD}-before-{NEW}-*.tar.gz")
+        (backup,) = set(cluster.file(name, "backups").glob(f"{OLD}-before-{NEW}-*.tar.gz")) - earlier
         packed = cluster.hosts[name].run("tar", "--list", "--file", f"/opt/timelock/backups/{backup.name}").stdout
         assert "opt/timelock/var/data/sqlitePaxos/./sqliteData.db\n" in packed
         assert "opt/timelock/var/data/paxos/./leaderPaxos/acceptor/-1\n" in packed
@@ -158,25 +178,27 @@ def test_a_package_that_the_web_does_not_have_is_refused_and_no_login_is_told(cl
 
 def test_no_other_cluster_is_founded_at_the_addresses_of_one_that_serves(cluster):
     other = {"timelock_server_root": "/srv/other", "timelock_server_unit": "other"}
-    output = refused(cluster, "server-data-unknown", NEW, **other)
+    output = refused(cluster, "server-data-unknown", cluster.version, **other)
     assert "Something listens at 10.77.0.1:8421 already" in output
 
 
 def test_a_downgrade_that_would_read_half_of_the_data_is_refused(cluster):
     output = refused(cluster, "server-downgrade", "0.408.0", timelock_server_accept_old_version="for a test")
-    assert f"From TimeLock {NEW} to 0.408.0 crosses 0.1000.0" in output
+    assert f"From TimeLock {cluster.version} to 0.408.0 crosses 0.1000.0" in output
 
 
 def test_a_member_that_would_be_added_is_refused_with_the_reason(cluster):
-    output = refused(cluster, "server-members-changed", NEW, names=(*NAMES, "tl-4"))
+    output = refused(cluster, "server-members-changed", cluster.version, names=(*NAMES, "tl-4"))
     assert "10.77.0.4:8421 would be added" in output and "has no way to change them" in output
 
 
 def test_a_run_for_a_part_of_the_cluster_is_refused(cluster):
-    assert "This run leaves out tl-2, tl-3" in refused(cluster, "server-cluster-split", NEW, "--limit=tl-1,localhost")
+    output = refused(cluster, "server-cluster-split", cluster.version, "--limit=tl-1,localhost")
+    assert "This run leaves out tl-2, tl-3" in output
 
 
 def test_check_mode_says_what_would_be_done_and_does_not(cluster):
+    cluster.bring_to(NEW)
     before = cluster.processes()
     run = cluster.play(OLD, "--check")
     assert run.ok and not run.changed, run.tail
@@ -185,11 +207,12 @@ def test_check_mode_says_what_would_be_done_and_does_not(cluster):
 
 
 def test_a_changed_setting_restarts_one_server_after_the_other_by_one_run_at_a_time(cluster):
+    version = cluster.version
     before = cluster.processes()
     with cluster.load("orders") as taken:
-        run = cluster.begin(NEW, timelock_server_settings={"runtime": {"max-number-of-clients": 900}})
+        run = cluster.begin(version, timelock_server_settings={"runtime": {"max-number-of-clients": 900}})
         wait_for(lambda: any(event.get("name") == "Stop it" for event in run.events), "a server is stopped")
-        other = cluster.play(NEW)
+        other = cluster.play(version)
         assert run.process.poll() is None and other.codes[:1] == ["operator-locked"], other.tail
         assert "is held by run 20" in other.output and " since 20" in other.output and not other.changed
         run.wait()
@@ -198,12 +221,13 @@ def test_a_changed_setting_restarts_one_server_after_the_other_by_one_run_at_a_t
     for name in NAMES:
         assert cluster.configuration(name)["runtime"]["max-number-of-clients"] == 900
         assert cluster.process(name) not in ("0", before[name])
-    run = cluster.play(NEW)
+    run = cluster.play(version)
     assert run.ok, run.tail
     assert "max-number-of-clients" not in cluster.configuration("tl-1")["runtime"]
 
 
 def test_a_run_that_was_killed_between_stop_and_start_is_gone_on_with(cluster):
+    cluster.bring_to(NEW)
     before = cluster.fresh("orders")
     killed = cluster.begin(OLD)
     try:
@@ -225,13 +249,13 @@ def test_a_second_server_is_not_stopped_while_another_is_down(cluster):
     cluster.hosts["tl-2"].run("systemctl", "stop", "timelock")
     cluster.hosts["tl-2"].run("chmod", "000", "/usr/lib/jvm/lab/bin/openssl")
     try:
-        run = cluster.play(OLD, timelock_server_start_timeout=20)
+        run = cluster.play(cluster.version, timelock_server_start_timeout=20)
         assert not run.ok and run.codes[-1:] == ["server-not-serving"], run.tail
         assert cluster.process("tl-1") != "0" and cluster.process("tl-3") != "0"
     finally:
         cluster.hosts["tl-2"].run("chmod", "755", "/usr/lib/jvm/lab/bin/openssl")
     cluster.hosts["tl-2"].run("systemctl", "reset-failed", "timelock", check=False)
-    run = cluster.play(OLD)
+    run = cluster.play(cluster.version)
     assert run.ok, run.tail
 
 
@@ -240,7 +264,7 @@ def test_a_cluster_whose_power_failed_is_started_as_what_it_is(cluster):
     for name in NAMES:
         cluster.hosts[name].run("systemctl", "kill", "--signal=KILL", "timelock")
         cluster.hosts[name].run("systemctl", "stop", "timelock")
-    run = cluster.play(OLD)
+    run = cluster.play(cluster.version)
     assert run.ok, run.tail
     assert cluster.fresh("orders") > before
 
@@ -250,23 +274,24 @@ def test_a_server_that_misses_its_data_is_not_made_new(cluster, lost):
     cluster.hosts["tl-3"].run("systemctl", "stop", "timelock")
     cluster.hosts["tl-3"].run("mv", f"/opt/timelock/{lost}", "/opt/timelock/kept")
     try:
-        output = refused(cluster, "server-data-lost", OLD)
+        output = refused(cluster, "server-data-lost", cluster.version)
         assert f"tl-3 has started before, and /opt/timelock/{lost} is absent" in output
         cluster.hosts["tl-3"].run("mkdir", f"/opt/timelock/{lost}")
-        assert "is empty" in refused(cluster, "server-data-lost", OLD)
+        assert "is empty" in refused(cluster, "server-data-lost", cluster.version)
         cluster.hosts["tl-3"].run("rmdir", f"/opt/timelock/{lost}")
     finally:
         cluster.hosts["tl-3"].run("mv", "/opt/timelock/kept", f"/opt/timelock/{lost}")
-    run = cluster.play(OLD)
+    run = cluster.play(cluster.version)
     assert run.ok, run.tail
 
 
 def test_a_host_that_was_replaced_by_an_empty_one_is_not_made_new(cluster):
+    version = cluster.version
     cluster.hosts["tl-3"].run("systemctl", "stop", "timelock")
     cluster.hosts["tl-3"].run("mv", "/opt/timelock", "/opt/kept")
-    output = refused(cluster, "server-data-lost", OLD)
+    output = refused(cluster, "server-data-lost", version)
     assert "tl-3 has no data and no record of this cluster" in output
     assert not cluster.file("tl-3", "").exists()
     cluster.hosts["tl-3"].run("mv", "/opt/kept", "/opt/timelock")
-    run = cluster.play(OLD)
+    run = cluster.play(version)
     assert run.ok, run.tail

@@ -65,12 +65,6 @@ def story(tmp_path_factory):
         yield told
 
 
-@pytest.fixture(scope="module")
-def back(story):
-    story.runs["reverse"] = story.reverse()
-    return story
-
-
 def _what_others_read(host: Host, secrets: list[str]) -> list[str]:
     """The files on the host with a secret that its other users may read; the search itself is seen to work."""
     host.write("/var/tmp/for-all", secrets[0])
@@ -138,29 +132,26 @@ def test_what_the_vault_says_is_what_is_used(story):
     assert set(story.as_before.values()) == {"leader"}
 
 
-def test_the_service_is_migrated_with_the_listed_rights_alone(story):
+def test_in_the_middle_of_the_window_no_other_user_of_a_host_reads_a_secret_and_no_process_shows_one(story):
+    assert story.readable == {node.name: [] for node in story.fleet.nodes}
+    assert story.shown == []
+
+
+def test_the_service_is_migrated_and_goes_back_with_the_listed_rights_alone_and_no_secret_is_told(story):
     assert story.runs["migrate"].ok, story.runs["migrate"].tail
     story.fleet.assert_migrated()
     for node in story.fleet.nodes:
         assert KEY_STORE in node.runtime_path.read_text()
         assert node.runtime_path.stat().st_mode & 0o777 == 0o600
 
+    story.runs["reverse"] = story.reverse()
+    assert story.runs["reverse"].ok, story.runs["reverse"].tail
+    story.fleet.assert_as_before()
 
-def test_in_the_middle_of_the_window_no_other_user_of_a_host_reads_a_secret_and_no_process_shows_one(story):
-    assert story.readable == {node.name: [] for node in story.fleet.nodes}
-    assert story.shown == []
-
-
-def test_it_goes_back_with_them_too(back):
-    assert back.runs["reverse"].ok, back.runs["reverse"].tail
-    back.fleet.assert_as_before()
-
-
-def test_no_secret_of_the_vault_is_told_to_anybody(back):
-    told = {name: run.output for name, run in back.runs.items()}
-    told |= {path.name: path.read_text() for path in back.fleet.reports.iterdir()}
-    for node in back.fleet.nodes:
+    told = {name: run.output for name, run in story.runs.items()}
+    told |= {path.name: path.read_text() for path in story.fleet.reports.iterdir()}
+    for node in story.fleet.nodes:
         told[node.name] = node.on.run("journalctl", "--no-pager").stdout
     assert len(told) > 6
-    found = [(name, secret) for name, text in told.items() for secret in back.secrets if secret in text]
+    found = [(name, secret) for name, text in told.items() for secret in story.secrets if secret in text]
     assert not found

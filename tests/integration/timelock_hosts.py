@@ -137,6 +137,17 @@ class Servers:
     def record(self, name: str) -> dict:
         return json.loads(self.file(name, "cluster.json").read_text())
 
+    @property
+    def version(self) -> str:
+        """The one that all servers have on record."""
+        (version,) = {self.record(name)["version"] for name in NAMES}
+        return version
+
+    def bring_to(self, version: str) -> None:
+        if self.version != version:
+            run = self.play(version)
+            assert run.ok, run.tail
+
     def lock(self) -> dict:
         """That of the cluster, on the first server by address."""
         return json.loads(self.file("tl-1", "run.json").read_text())
