@@ -12,6 +12,7 @@ import hashlib
 import os
 import subprocess
 import sys
+import threading
 import time
 import uuid
 
@@ -733,6 +734,22 @@ def test_a_text_of_ansibles_own_kind_is_quoted_as_any_other(service, opened):
     assert store.read().code == "bound-absent"
     assert store.identity()["table_id"]
     assert store._connection.look("SELECT * FROM system.peers WHERE peer = %s", (Tagged("127.0.0.1"),)) == []
+
+
+def test_the_first_lock_waits_for_the_keyspace_that_another_run_is_still_making(service, opened, monkeypatch):
+    service.session.execute("DROP KEYSPACE IF EXISTS atlasdb_timelock")
+    create, others = cassandra_record.CassandraRecord._create_keyspace, []
+
+    def leave_it_to_another(record, replication):
+        if not others:
+            others.append(threading.Timer(1, create, (record, replication)))
+            others[0].start()
+        else:
+            others[0].join()
+
+    monkeypatch.setattr(cassandra_record.CassandraRecord, "_create_keyspace", leave_it_to_another)
+    assert opened(service.kvs).take_lock({**HOLDER, "run_id": "r1"}, "orders", None).epoch == 1
+    others[0].join()
 
 
 def test_two_services_of_a_cluster_have_two_records(service, cluster, opened):

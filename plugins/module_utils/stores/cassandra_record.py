@@ -26,6 +26,7 @@ from .cassandra_row import TABLE
 from .interface import Record
 
 SETTLE_SECONDS = 45
+_SCHEMA_SECONDS = 10
 _PAUSE_SECONDS = 0.3
 
 
@@ -67,10 +68,7 @@ class CassandraRecord:
 
     def take_lock(self, holder: dict, service: str, take_over: str | None, above: int, planned: int | None) -> Record:
         """See Store.take_lock."""
-        if self._exists():
-            self._find()
-        else:
-            self._create()
+        self._prepare()
 
         def attempt(before: Record | None) -> Record | None:
             if not lock.must_take(before, service, holder["run_id"], take_over, planned):
@@ -91,6 +89,24 @@ class CassandraRecord:
             return after if self._replace(before, after) else None
 
         return self._settled(attempt)
+
+    def _prepare(self) -> None:
+        """Find the record's table, or create it.
+
+        Cassandra lists a keyspace or table that another run is creating a moment before it can be used.
+        """
+        deadline = time.monotonic() + _SCHEMA_SECONDS
+        while True:
+            try:
+                if self._exists():
+                    self._find()
+                else:
+                    self._create()
+                return
+            except Refusal as refusal:
+                if refusal.code != "kvs-unreachable" or time.monotonic() > deadline:
+                    raise
+            time.sleep(_PAUSE_SECONDS)
 
     def _exists(self) -> bool:
         return cassandra_cluster.table_id(self._connection, RECORD_KEYSPACE, self._keyspace) is not None

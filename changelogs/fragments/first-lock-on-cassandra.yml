@@ -1,0 +1,4 @@
+---
+bugfixes:
+  - migrate - of several services that took their first lock on one Cassandra cluster at once, one could fail with
+    ``kvs-unreachable`` before its outage.
