@@ -58,7 +58,8 @@ def test_of_several_hosts_the_primary_is_taken(database, opened, standby):
 
 
 def test_a_host_may_be_given_with_its_port_and_an_ipv6_address_in_brackets_or_without(database):
-    for host, where in (("[::1]:7", "::1:7"), ("::1", "::1:9"), ("db-1", "db-1:9"), ("db-1:7", "db-1:7")):
+    places = {"[::1]:7": "::1:7", "::1": "::1:9", "localhost": "localhost:9", "localhost:7": "localhost:7"}
+    for host, where in places.items():
         refusal = refused(PostgresConnection, {**database.kvs, "hosts": [host], "port": 9}, "_timestamp", "x")
         assert f"No connection to {where}/" in refusal.found
 

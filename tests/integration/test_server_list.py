@@ -50,6 +50,14 @@ def test_a_wrong_server_is_named_and_a_corrected_list_comes_to_one_node_after_th
         services.set(timelock_server_urls=right)
         assert "run server_list.yml" in services.play("status.yml").output
         before = [node.process() for node in services.nodes]
+        leave, join, joined = tmp_path / "leave.yml", tmp_path / "join.yml", tmp_path / "joined"
+        leave.write_text("- ansible.builtin.fail: {msg: The node is half drained}\n")
+        join.write_text(f"- ansible.builtin.file: {{path: {joined}, state: touch}}\n")
+        hooks = f"atlasdb_before_stop_tasks={leave} atlasdb_after_start_tasks={join}"
+        drained = services.play("server_list.yml", "-e", hooks)
+        assert not drained.ok and joined.exists(), drained.tail
+        assert [node.process() for node in services.nodes] == before
+
         brought = services.play("server_list.yml")
         assert brought.ok, brought.tail
         assert _named(services, [*right, wrong]) == [right] * 2
