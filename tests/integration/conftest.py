@@ -20,7 +20,7 @@ from lab.postgres import Postgres
 
 # What the tests share lies beside them, and pytest imports a file without its folder.
 sys.path.insert(0, str(Path(__file__).parent))
-pytest.register_assert_rewrite("store_contract")
+pytest.register_assert_rewrite("fleet", "store_contract")
 
 LONGEST_FIRST = (
     "test_end_to_end_on_hosts",

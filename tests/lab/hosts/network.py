@@ -51,7 +51,8 @@ def namespace_path(name: str) -> Path:
 def make_hub(hub: str) -> None:
     ip("netns", "add", hub)
     ip("-n", hub, "link", "set", "lo", "up")
-    ip("-n", hub, "link", "add", "br0", "type", "bridge")
+    # Without an address of its own, a bridge may take that of a new link, and hosts lose the hub for some seconds.
+    ip("-n", hub, "link", "add", "br0", "address", "02:00:00:00:00:01", "type", "bridge")
     for address in (HUB_ADDRESS, STORE_ADDRESS, *OTHER_ADDRESSES):
         ip("-n", hub, "address", "add", f"{address}/{NETWORK.prefixlen}", "dev", "br0")
     if HAS_IPV6:
