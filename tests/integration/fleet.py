@@ -519,7 +519,8 @@ def _tree(folder: Path, leave_out: tuple[str, ...]) -> dict[str, tuple]:
     return found
 
 
-_NUMBERS = itertools.count(1)
+_NUMBERS = itertools.count(1000)
+"""Names of one length sort as they were made, and none is part of another."""
 
 
 @contextlib.contextmanager
