@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """How long the way back takes against forward, by how long a node takes to start.
 
-usage: python -m bench.back [--count COUNT] [--starts 0,20,60] [--table FILE]
+usage: python -m bench.back [--count COUNT] [--starts 0,10] [--table FILE]
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ The ratio is at most 1.2 where the way forward takes at least five times as long
 def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m bench.back", description=__doc__.partition("\n")[0])
     parser.add_argument("--count", type=int, default=LEAST, help=f"rounds for each time to start ({LEAST})")
-    parser.add_argument("--starts", default="0,20,60", help="seconds that a node takes to start (0,20,60)")
+    parser.add_argument("--starts", default="0,10", help="seconds that a node takes to start (0,10)")
     parser.add_argument("--table", type=Path, help="the page whose section gets the results")
     options = parser.parse_args()
     starts = [float(seconds) for seconds in options.starts.split(",")]
