@@ -64,6 +64,12 @@ def test_a_host_may_be_given_with_its_port_and_an_ipv6_address_in_brackets_or_wi
         assert f"No connection to {where}/" in refusal.found
 
 
+@pytest.mark.parametrize("host", ["db..example", ".example", "d" * 64])
+def test_a_host_that_is_no_name_is_refused_by_a_code(database, opened, host):
+    refusal = refused(opened, {**database.kvs, "hosts": [host]})
+    assert refusal.code == "kvs-unreachable" and host in refusal.found
+
+
 MISLEADING = {
     "PGHOSTADDR": "127.0.0.2", "PGOPTIONS": "-c search_path=aside", "PGSSLMODE": "verify-full", "PGSERVICE": "other",
     "PGTARGETSESSIONATTRS": "standby", "PGCONNECT_TIMEOUT": "soon", "PGLOADBALANCEHOSTS": "random", "PGTZ": "nowhere",

@@ -14,7 +14,7 @@ import struct
 import time
 from dataclasses import dataclass
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.addresses import AddressSet, split
+from ansible_collections.atlasdb.timelock.plugins.module_utils.addresses import AddressSet, addresses_of, split
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
 _ESTABLISHED = "01"
@@ -161,12 +161,8 @@ def resolve(endpoints: list[str]) -> set[str]:
     """Every address of every ``host:port``, as this host resolves it; names that do not resolve are left out."""
     found = set()
     for text in endpoints:
-        host, dummy, port = text.rpartition(":")
-        try:
-            answers = socket.getaddrinfo(host.strip("[]"), int(port), type=socket.SOCK_STREAM)
-        except OSError:
-            continue
-        found |= {endpoint(answer[4][0].split("%")[0], answer[4][1]) for answer in answers}
+        host, port = split(text)
+        found |= {endpoint(address, port) for address in addresses_of(host)}
     return found
 
 

@@ -75,7 +75,7 @@ def _listens(address: str, port: int) -> bool:
     try:
         with socket.create_connection((address, port), timeout=5):
             return True
-    except OSError:
+    except (OSError, UnicodeError):
         return False
 
 

@@ -171,6 +171,12 @@ class PostgresConnection:
                 connection = psycopg.connect(prepare_threshold=None, **parameters)
         except psycopg.Error as error:
             raise self._cannot_connect(error) from None
+        except UnicodeError:  # its message may quote the password
+            raise Refusal(
+                "kvs-unreachable",
+                f"No connection to {self.where}: a host is no valid name, or a setting is not UTF-8.",
+                "Correct it. A name has 1 to 63 characters between its dots.",
+            ) from None
         version = connection.info.server_version
         if version < OLDEST_VERSION:
             connection.close()

@@ -47,7 +47,8 @@ def test_an_endpoint_has_one_spelling():
 
 
 def test_names_that_do_not_resolve_are_left_out():
-    assert resolve(["127.0.0.1:8421", "[::1]:8422", "no.such.host.invalid:1"]) == {"127.0.0.1:8421", "[::1]:8422"}
+    unknown = ["-nowhere.invalid:1", "db..example:1"]
+    assert resolve(["127.0.0.1:8421", "[::1]:8422", *unknown]) == {"127.0.0.1:8421", "[::1]:8422"}
 
 
 @pytest.fixture

@@ -36,6 +36,10 @@ def test_an_empty_host_has_nothing(tmp_path):
     assert (found["paxos"], found["sqlite"], found["listening"], found["java"]) == ("absent", "absent", False, None)
 
 
+def test_nothing_listens_at_an_address_that_is_no_name(tmp_path):
+    assert seen(tmp_path, address="tl-1..example")["listening"] is False
+
+
 def test_a_directory_with_folders_alone_is_empty(tmp_path):
     (tmp_path / "paxos/leaderPaxos").mkdir(parents=True)
     assert seen(tmp_path)["paxos"] == "empty"
