@@ -846,7 +846,7 @@ def test_a_connection_that_failed_leaves_nothing_open_and_nothing_on_the_termina
         "from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store\n"
         "counts = []\n"
         "for _attempt in range(4):\n"
-        f"    for change in ({{'port': 1}}, {{'password': 'wrong'}}, {{'hosts': ['nowhere.invalid']}}):\n"
+        f"    for change in ({{'port': 1}}, {{'password': 'wrong'}}, {{'hosts': ['-nowhere.invalid']}}):\n"
         "        try:\n"
         f"            open_store({{**{service.kvs!r}, **change}})\n"
         "        except Refusal as refusal:\n"
@@ -864,9 +864,9 @@ def test_a_connection_that_failed_leaves_nothing_open_and_nothing_on_the_termina
 
 
 def test_a_name_without_an_address_is_unreachable(service):
-    refusal = refused(open_store, {**service.kvs, "hosts": ["nowhere.invalid"]})
+    refusal = refused(open_store, {**service.kvs, "hosts": ["-nowhere.invalid"]})
     assert refusal.code == "kvs-unreachable"
-    assert "nowhere.invalid" in refusal.found
+    assert "-nowhere.invalid" in refusal.found
 
 
 def test_nobody_there_is_unreachable_in_time(service):

@@ -48,5 +48,5 @@ def test_endpoints_are_all_ports_at_all_addresses_or_anywhere():
 
 
 def test_a_name_that_does_not_resolve_has_no_address():
-    assert addresses_of("no.such.host.invalid") == []
+    assert addresses_of("-nowhere.invalid") == []
     assert addresses_of("10.0.0.5") == ["10.0.0.5"]

@@ -32,7 +32,7 @@ def test_only_200_is_well(answer, ok):
 
 
 @pytest.mark.parametrize(
-    "url", ["http://127.0.0.1:1/", "not a url", "http://127.0.0.1:notaport/", "http://no.such.host.invalid/"]
+    "url", ["http://127.0.0.1:1/", "not a url", "http://127.0.0.1:notaport/", "http://-nowhere.invalid/"]
 )
 def test_what_does_not_answer_is_not_well(url):
     assert not health(url)["ok"]

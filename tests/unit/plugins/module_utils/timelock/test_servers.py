@@ -97,7 +97,7 @@ def test_a_redirect_to_an_unlisted_port_or_host_finds_none():
     servers = parse_servers(["http://127.0.0.1:8421", "http://127.0.0.1:8422"])
     assert find_listed(servers, parse_server("http://127.0.0.1:8423")) is None
     assert find_listed(servers, parse_server("http://127.0.0.2:8421")) is None
-    assert find_listed(servers, parse_server("http://no-such-host.invalid:8421")) is None
+    assert find_listed(servers, parse_server("http://-nowhere.invalid:8421")) is None
 
 
 def test_a_redirect_that_fits_two_listed_servers_finds_none():
