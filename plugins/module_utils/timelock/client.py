@@ -101,18 +101,21 @@ class TimeLock:
         namespace has been asked for since the cluster started. A server that has lost its quorum goes on
         calling itself leader. Where each namespace has a leader of its own, ``is_leader`` is None for all.
 
-        Raises Refusal ``timelock-many-leaders`` when several call themselves leader for longer than an
-        election.
+        Raises Refusal: ``timelock-clusters-differ`` when two of the URLs lead to one server;
+        ``timelock-many-leaders`` when several servers call themselves leader for longer than an election.
         """
         election = self._trying.cut(_ELECTION_SECONDS)
         pauses = _pauses()
         while True:
             answers = self._ask_quorum(self._ask_who_leads)
             leaders = [answer.server.url for answer in answers if answer.value]
-            if len(leaders) < 2:
-                return self._describe(answers)
-            if not election.pause(next(pauses)):
-                raise Refusal("timelock-many-leaders", f"{' and '.join(leaders)} call themselves leader.")
+            if len(leaders) < 2 or not election.pause(next(pauses)):
+                break
+        nodes = self._describe(answers)
+        _require_distinct(nodes)
+        if len(leaders) > 1:
+            raise Refusal("timelock-many-leaders", f"{' and '.join(leaders)} call themselves leader.")
+        return nodes
 
     def namespaces(self) -> list[str]:
         """The names of all namespaces, sorted; creates nothing.
@@ -353,6 +356,19 @@ class TimeLock:
         if absent and silenced and all(silenced):
             return Refusal("timelock-client-limit", f"{found} The leader did not create it.")
         return Refusal("timelock-no-leader", f"{found} {' and '.join(leaders) or 'No server'} claims to lead.")
+
+
+def _require_distinct(nodes: list[dict]) -> None:
+    seen: dict[str, str] = {}
+    for node in nodes:
+        if node["uuid"] in seen:
+            raise Refusal(
+                "timelock-clusters-differ",
+                f"{seen[node['uuid']]} and {node['url']} lead to one server, {node['uuid']}.",
+                "List each server once, by its own address and not a load balancer's.",
+            )
+        if node["uuid"]:
+            seen[node["uuid"]] = node["url"]
 
 
 def _pauses():

@@ -42,15 +42,14 @@ def look(timelock: TimeLock, fresh_of: str | None = None) -> dict:
     fresh timestamp was asked for), ``fresh_timestamp`` (or None), ``requests`` (how many requests were sent for it) and
     ``asked``: whether anything was asked that creates a namespace.
 
-    Raises Refusal as TimeLock does; ``timelock-clusters-differ`` when two of the URLs lead to one server; and without
-    ``fresh_of`` also when only a minority of the servers is not TimeLock, or refuses the certificate. With it, such a
-    server is only reported: the leader's quorum has been proved, and a handover must be able to go on.
+    Raises Refusal as TimeLock does, and without ``fresh_of`` also when only a minority of the servers is not TimeLock,
+    or refuses the certificate. With it, such a server is only reported: the leader's quorum has been proved, and a
+    handover must be able to go on.
     """
     nodes = timelock.nodes()
     for node in nodes:
         if fresh_of is None and node["code"] in _STRICT:
             raise Refusal(node["code"], f"{node['url']} {node['error']}.")
-    _require_distinct(nodes)
     namespaces = timelock.namespaces()
     number = None
     seen = {}
@@ -71,19 +70,6 @@ def look(timelock: TimeLock, fresh_of: str | None = None) -> dict:
         "requests": timelock.requests,
         "asked": fresh_of is not None,
     }
-
-
-def _require_distinct(nodes: list[dict]) -> None:
-    seen: dict[str, str] = {}
-    for node in nodes:
-        if node["uuid"] in seen:
-            raise Refusal(
-                "timelock-clusters-differ",
-                f"{seen[node['uuid']]} and {node['url']} lead to one server, {node['uuid']}.",
-                "List each server once, by its own address and not a load balancer's.",
-            )
-        if node["uuid"]:
-            seen[node["uuid"]] = node["url"]
 
 
 def bring_above(timelock: TimeLock, namespace: str, timestamp: int, check_mode: bool = False) -> dict:

@@ -290,6 +290,13 @@ def test_a_quorum_that_comes_back_in_time_is_enough(cluster, client):
     assert len(client(cluster.urls).nodes()) == 3
 
 
+def test_a_leader_that_is_listed_by_two_names_is_not_taken_for_two_leaders(cluster, client):
+    leader, follower, _other = cluster.urls
+    refused = refusal(client([leader, follower, leader.replace("127.0.0.1", "localhost")]).nodes)
+    assert refused.code == "timelock-clusters-differ"
+    assert cluster.uuids[0] in refused.found
+
+
 def test_two_that_call_themselves_leader_for_longer_than_an_election_are_refused(cluster, client):
     cluster.script(1, "/leader/ping", TRUE)
     refused = refusal(client(cluster.urls).nodes)
