@@ -10,9 +10,11 @@ import contextlib
 import json
 import re
 import time
+from contextlib import closing, contextmanager
 from pathlib import Path
 
 import pytest
+import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.fleet_plan import fence_look
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.kvs_login import kvs_login
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import Node, Service, Timelock
@@ -129,17 +131,24 @@ class Fenced:
         return role.can_login, sorted(role.member_of or ()), rights
 
 
-@pytest.fixture(scope="module", params=cassandra_here.VERSIONS)
-def whole(request, tmp_path_factory):
-    cluster = Cassandra(tmp_path_factory.mktemp("cassandra"), {})
-    cluster.create(cassandra_here.require(request.param))
+@contextmanager
+def one_node(folder: Path, version: str = distribution.DEFAULT_VERSION, **settings):
+    """A running cluster, with these settings of cassandra.yaml in place of the lab's."""
+    cluster = Cassandra(folder, {})
+    cluster.create(cassandra_here.require(version))
+    file = folder / "node1/conf/cassandra.yaml"
+    file.write_text(yaml.safe_dump(yaml.safe_load(file.read_text()) | settings))
     try:
         cluster.start()
-        made = Fenced(cluster)
-        yield made
-        made.close()
+        yield cluster
     finally:
         cluster.stop()
+
+
+@pytest.fixture(scope="module", params=cassandra_here.VERSIONS)
+def whole(request, tmp_path_factory):
+    with one_node(tmp_path_factory.mktemp("cassandra"), request.param) as cluster, closing(Fenced(cluster)) as made:
+        yield made
 
 
 @pytest.fixture
@@ -405,20 +414,20 @@ def test_where_the_old_login_cannot_be_tried_the_plan_refuses_and_nothing_is_tak
     assert locked.rights() == before
 
 
-@one_version
-def test_servers_that_remember_rights_for_longer_are_waited_for_and_then_named(locked, monkeypatch):
-    monkeypatch.setattr(cassandra_trial, "FORGET_SECONDS", 0)
-    session = locked.session()
-    try:
-        session.execute(READ)
-        refusal = refused(lambda: change(locked, "disabled"))
-    finally:
-        session.cluster.shutdown()
-    assert refusal.code == "fence-open" and "permissions_validity_in_ms" in refusal.do
-    assert locked.cluster.addresses[0] in refusal.found
-    assert locked.rights()[0], "it may still log in, since nobody has seen that it may do nothing"
-    monkeypatch.undo()
-    assert change(locked, "disabled")["after"] == {"login": "orders", "enabled": False}
+def test_servers_that_remember_rights_for_longer_are_waited_for_and_then_named(tmp_path, opened, monkeypatch):
+    with one_node(tmp_path, permissions_validity_in_ms=15_000) as cluster, closing(Fenced(cluster)) as service:
+        service.begin()
+        opened(service.dba).take_lock(HOLDER, "orders", None)
+        monkeypatch.setattr(cassandra_trial, "FORGET_SECONDS", 0)
+        session = service.session()
+        with session.cluster:
+            session.execute(READ)
+            refusal = refused(lambda: change(service, "disabled"))
+        assert refusal.code == "fence-open" and "permissions_validity_in_ms" in refusal.do
+        assert cluster.addresses[0] in refusal.found
+        assert service.rights()[0], "it may still log in, since nobody has seen that it may do nothing"
+        monkeypatch.undo()
+        assert change(service, "disabled")["after"] == {"login": "orders", "enabled": False}
 
 
 def test_rights_that_somebody_gives_the_old_login_again_are_seen(locked, opened):
@@ -488,15 +497,10 @@ def test_of_three_nodes_all_must_answer_and_each_refuses_the_sessions_that_it_ha
 
 
 def test_a_cluster_without_an_authorizer_has_no_fence(tmp_path, opened):
-    cluster = Cassandra(tmp_path, {})
-    cluster.create(cassandra_here.require())
-    settings = tmp_path / "node1/conf/cassandra.yaml"
-    settings.write_text(settings.read_text().replace("CassandraAuthorizer", "AllowAllAuthorizer"))
-    session = None
-    try:
-        cluster.start()
+    with one_node(tmp_path, authorizer="AllowAllAuthorizer") as cluster:
         session = cluster.connect()
-        session.execute("CREATE ROLE orders WITH LOGIN = true AND PASSWORD = 'old'")
+        with session.cluster:
+            session.execute("CREATE ROLE orders WITH LOGIN = true AND PASSWORD = 'old'")
         kvs = {
             "type": "cassandra", "hosts": cluster.addresses, "keyspace": "orders",
             "user": "lab", "password": cluster.settings["password"],
@@ -506,7 +510,3 @@ def test_a_cluster_without_an_authorizer_has_no_fence(tmp_path, opened):
         nobody = {**kvs, "user": None, "password": None}
         with pytest.raises(Refusal):
             opened(nobody)
-    finally:
-        if session:
-            session.cluster.shutdown()
-        cluster.stop()

@@ -186,10 +186,13 @@ def test_a_rename_that_was_killed_before_it_held_a_node_can_be_given_up(lab, tmp
         to_new = ("-e", f"timelock_rename_to={service.name}_shop")
         kill_at(services, "rename_namespace.yml", moment_of("after", "prepare", intent), *to_new)
         moment = moment_of("before", "prepare", intent)
-        with services.paused(moment, *to_new, playbook="rename_namespace.yml") as failing:
-            killed = lab.timelock.lose_quorum()
-        for number in killed:
-            lab.timelock.start_node(number)
+        killed = []
+        try:
+            with services.paused(moment, *to_new, playbook="rename_namespace.yml") as failing:
+                killed = lab.timelock.lose_quorum()
+        finally:
+            for number in killed:
+                lab.timelock.start_node(number)
         assert not failing.ok and "put back: the service runs as before" in failing.tail, failing.tail
         assert services.migrate().changed == {}
         services.assert_migrated()
