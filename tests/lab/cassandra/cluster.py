@@ -283,7 +283,7 @@ class Cassandra:
         self._retry(change, deadline)
 
     def _wait_agreed(self, deadline: float) -> None:
-        """Until every node knows and reaches all others, and has the logins.
+        """Until every node knows and reaches all others, and has the logins and their rights.
 
         A node that knows itself alone is all that there is, for itself.
         """
@@ -298,6 +298,7 @@ class Cassandra:
                 if len(schemas) < len(self.addresses) or len(set(schemas)) > 1:
                     raise DriverException(f"{address} sees {len(schemas)} nodes, of which not all have its schema.")
                 session.execute(_hand_out("roles"), host=host)
+                session.execute(_hand_out("role_permissions"), host=host)
 
         for address in self.addresses:
             self._retry(lambda address=address: look(address), deadline)
