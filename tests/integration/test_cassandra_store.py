@@ -297,19 +297,25 @@ def test_invalidation_leaves_the_very_bytes_that_atlasdb_leaves(service, opened)
     assert service.rows() == {LIVE: b"\0", BACKUP: encode(V)}
 
 
-def _move(store) -> int:
-    """A client that moves its bound on and on, by compare-and-set; the last one that it stored."""
+def _move(store) -> set[int]:
+    """A client that moves its bound on and on, by compare-and-set; the last one that it stored.
+
+    That is one of two if its last write timed out, as contended ones do on a busy machine.
+    """
     bound, table = V, f'"{KEYSPACE}"."_timestamp"'
     for _attempt in range(40):
         after = bound + 1_000_000
-        moved = store._connection.compare_and_set(
-            f"UPDATE {table} SET value = 0x{encode(after).hex()} WHERE key = 0x7473 AND column1 = 0x7473"
-            f" AND column2 = -1 IF value = 0x{encode(bound).hex()}"
-        )
+        try:
+            moved = store._connection.compare_and_set(
+                f"UPDATE {table} SET value = 0x{encode(after).hex()} WHERE key = 0x7473 AND column1 = 0x7473"
+                f" AND column2 = -1 IF value = 0x{encode(bound).hex()}"
+            )
+        except cassandra_connection.Unsettled:
+            return {bound, after}
         if not moved:
             break
         bound = after
-    return bound
+    return {bound}
 
 
 def _invalidate_what_is_there(store) -> int:
@@ -330,9 +336,9 @@ def _each_at_once(service, opened, *works) -> list:
 
 def test_invalidation_while_a_client_moves_the_bound_keeps_the_highest_that_was_stored(service, opened):
     service.put(TS, VX)
-    answers = _each_at_once(service, opened, _move, *[_invalidate_what_is_there] * 3)
-    assert len(set(answers)) == 1
-    assert service.rows() == {LIVE: b"\0", BACKUP: encode(answers[0])}
+    stored, *backups = _each_at_once(service, opened, _move, *[_invalidate_what_is_there] * 3)
+    assert len(set(backups)) == 1 and backups[0] in stored
+    assert service.rows() == {LIVE: b"\0", BACKUP: encode(backups[0])}
 
 
 def test_the_bound_and_the_record_are_read_at_serial(service, opened, monkeypatch):
