@@ -18,7 +18,7 @@ settings.load_profile("ci")
 
 # Before pytest groups tests by their fixtures' parameters: a later shuffle starts a server for nearly every test.
 @pytest.hookimpl(tryfirst=True)
-def pytest_collection_modifyitems(items):
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     if seed := os.environ.get("SHUFFLE"):
         random.Random(seed).shuffle(items)
         items.sort(key=lambda item: item.path)
