@@ -10,6 +10,7 @@ import os
 import signal
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -47,7 +48,7 @@ def _traces(lab_id: str) -> dict[str, list[str]]:
         "namespaces": network.namespaces(lab_id),
         "mounts": [line for line in mounts if lab_id in line],
         "folders": [str(path) for path in PLACES.glob(lab_id)],
-        "groups": [str(path) for path in image.control_groups().glob(lab_id)],
+        "groups": [str(path) for depth in ("", "*/") for path in Path("/sys/fs/cgroup").glob(depth + lab_id)],
         "processes": [line for line in commands if lab_id in line],
     }
 
@@ -112,6 +113,21 @@ def test_they_are_destroyed_without_trace():
     assert not any(_traces(hosts.hub).values()), _traces(hosts.hub)
 
 
+def test_a_control_group_that_vanishes_while_they_are_destroyed_counts_as_removed(monkeypatch):
+    hosts_here.require()
+    hosts = Hosts.up(["seven"], owned=True)
+    rmdir = os.rmdir
+
+    def too_late(folder):
+        if Path(folder) == image.control_groups() / hosts.hub / "seven":
+            rmdir(folder)
+        rmdir(folder)
+
+    monkeypatch.setattr(os, "rmdir", too_late)
+    hosts.down()
+    assert not any(_traces(hosts.hub).values()), _traces(hosts.hub)
+
+
 def test_the_kernel_s_limit_is_raised_for_the_hosts_of_all_labs_together_and_put_back_after_the_last(
     monkeypatch, tmp_path
 ):
@@ -132,7 +148,7 @@ def test_the_kernel_s_limit_is_raised_for_the_hosts_of_all_labs_together_and_put
     assert not fleet.PLACES.exists()
 
 
-def test_those_of_a_killed_run_are_destroyed_by_the_next():
+def test_those_of_a_killed_run_are_destroyed_by_the_next_ones_that_begin_together():
     hosts_here.require()
     code = """if True:
         from lab.hosts.fleet import Hosts
@@ -149,6 +165,7 @@ def test_those_of_a_killed_run_are_destroyed_by_the_next():
     assert there == _traces(lab_id)
     os.kill(owner.pid, signal.SIGKILL)
     owner.wait()
-    destroy_orphans()
+    with ThreadPoolExecutor() as runs:
+        list(runs.map(lambda _: destroy_orphans(), range(4)))
     assert all(there.values()), there
     assert not any(_traces(lab_id).values()), _traces(lab_id)

@@ -6,11 +6,12 @@
 from __future__ import annotations
 
 import contextlib
+import fcntl
 import json
 import os
 import secrets
 import subprocess
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -73,16 +74,18 @@ class Hosts:
 
     def boot(self, binds: tuple[Bind, ...] = ()) -> None:
         """All at once, until all of them are up. Raises RuntimeError where one does not come up."""
-        self.each(lambda host: host.boot(binds))
+        for host in self.all.values():
+            host.boot(binds)
         self.each(Host.wait_booted)
 
     def _make(self, base: Path, owned: bool) -> None:
-        self.place.mkdir(parents=True)
-        subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=755", "lab", self.place], check=True)
         owner = processes.identify(os.getpid()) if owned else None
-        (self.place / "lab.json").write_text(json.dumps({"names": list(self.all), "owner": owner}))
-        if _count() > MANY:
-            _raise_inotify()
+        with _in_turn():
+            self.place.mkdir(parents=True)
+            subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=755", "lab", self.place], check=True)
+            (self.place / "lab.json").write_text(json.dumps({"names": list(self.all), "owner": owner}))
+            if sum(len(about["names"]) for about in _labs().values()) > MANY:
+                _raise_inotify()
         network.make_hub(self.hub)
         self._make_key(base)
         names = "".join(f"{host.address} {host.name}\n" for host in self.all.values())
@@ -149,6 +152,18 @@ class Hosts:
         destroy(self.hub)
 
 
+@contextlib.contextmanager
+def _in_turn() -> Iterator[None]:
+    """Labs of all checkouts come and go one at a time. The lock is on the folder above PLACES, which stays."""
+    folder = os.open(PLACES.parent, os.O_RDONLY)
+    try:
+        fcntl.flock(folder, fcntl.LOCK_EX)
+        yield
+    finally:
+        os.close(folder)
+
+
+@_in_turn()
 def destroy(lab_id: str) -> None:
     """End the lab's hosts and whatever else runs in their network, and remove all that they had.
 
@@ -165,7 +180,7 @@ def destroy(lab_id: str) -> None:
         subprocess.run(["umount", "--lazy", mounted], check=True)
     with contextlib.suppress(FileNotFoundError):
         place.rmdir()
-    if not _places():
+    if not _labs():
         _lower_inotify()
     with contextlib.suppress(OSError):  # those of other labs are there
         PLACES.rmdir()
@@ -173,27 +188,16 @@ def destroy(lab_id: str) -> None:
 
 def destroy_orphans() -> None:
     """The hosts whose owner has gone. Raises RuntimeError as `destroy` does."""
-    for place in _places():
-        try:
-            owner = _about(place)["owner"]
-        except FileNotFoundError:
-            continue
-        if owner is not None and not processes.is_alive(processes.Process(*owner)):
-            destroy(place.name)
+    with _in_turn():
+        labs = _labs()
+    for lab_id, about in labs.items():
+        if about["owner"] is not None and not processes.is_alive(processes.Process(*about["owner"])):
+            destroy(lab_id)
 
 
-def _places() -> list[Path]:
-    """Of all labs."""
-    return list(PLACES.glob("lab-*"))
-
-
-def _count() -> int:
-    """Hosts of all labs."""
-    found = 0
-    for place in _places():
-        with contextlib.suppress(FileNotFoundError):  # it comes or goes
-            found += len(_about(place)["names"])
-    return found
+def _labs() -> dict[str, dict]:
+    """The names and the owner of each lab's hosts, by its id."""
+    return {path.parent.name: _about(path.parent) for path in PLACES.glob("lab-*/lab.json")}
 
 
 def _about(place: Path) -> dict:

@@ -15,6 +15,8 @@ from lab.hosts import image, network
 
 BOOT_SECONDS = 120.0
 END_SECONDS = 30.0
+MIRRORED_GROUPS = Path("/sys/fs/cgroup/systemd")
+"""On a machine with both versions of control groups, systemd-nspawn makes its groups here as well."""
 
 
 @dataclass(frozen=True)
@@ -146,13 +148,16 @@ class Host:
 
 def kill_group(group: Path) -> None:
     """End all processes of a control group and of those below, and remove these. Raises RuntimeError."""
-    if not group.exists():
-        return
-    (group / "cgroup.kill").write_text("1")
+    mirror = MIRRORED_GROUPS / group.relative_to(image.control_groups())
     deadline = time.monotonic() + END_SECONDS
-    while "populated 1" in (group / "cgroup.events").read_text():
-        if time.monotonic() > deadline:
-            raise RuntimeError(f"What runs in {group} cannot be ended.")
-        time.sleep(0.01)
-    for folder, _folders, _files in os.walk(group, topdown=False):
-        os.rmdir(folder)
+    while group.exists() or mirror.exists():
+        try:
+            if group.exists():
+                (group / "cgroup.kill").write_text("1")
+            for top in (group, mirror):
+                for folder, _folders, _files in os.walk(top, topdown=False):
+                    os.rmdir(folder)
+        except OSError as error:  # a group is busy until its processes have ended, or has gone since it was seen
+            if time.monotonic() > deadline:
+                raise RuntimeError(f"{group} cannot be removed: {error}") from error
+            time.sleep(0.01)
