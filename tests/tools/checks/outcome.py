@@ -25,6 +25,7 @@ SKIPPED = re.compile(r"^SKIPPED \[(\d+)\] ([^:\s]+)(?::\d+)?: (.*)$", re.MULTILI
 NOT_RUN = re.compile(r"^(WARNING: Skipping .*|.*[Ss]kipping sanity test .*)$", re.MULTILINE)
 # The lines in which pytest sums up, one a test, and in which ansible-test says what is wrong.
 NOT_PASSED = re.compile(r"^((?:FAILED|ERROR:?) \S.*)$", re.MULTILINE)
+RAISED_AT = re.compile(r"^\S+\.py:\d+: \w+$", re.MULTILINE)
 PYTEST_CLOSING = re.compile(r"^=* ?((?:\d+ \w+(?:, )?)+ in [\d.]+s)", re.MULTILINE)
 
 
@@ -161,5 +162,5 @@ def perform(check: Check, again: bool = True) -> Outcome:
     closing = PYTEST_CLOSING.findall(said)
     if closing and not detail:
         detail = "; ".join(closing)
-    not_passed = NOT_PASSED.findall(said) if result == "failed" else []
+    not_passed = NOT_PASSED.findall(said) + RAISED_AT.findall(said) if result == "failed" else []
     return Outcome(check.name, result, seconds, detail, not_run(said), not_passed)
