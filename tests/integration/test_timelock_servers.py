@@ -289,9 +289,11 @@ def test_a_host_that_was_replaced_by_an_empty_one_is_not_made_new(cluster):
     version = cluster.version
     cluster.hosts["tl-3"].run("systemctl", "stop", "timelock")
     cluster.hosts["tl-3"].run("mv", "/opt/timelock", "/opt/kept")
-    output = refused(cluster, "server-data-lost", version)
-    assert "tl-3 has no data and no record of this cluster" in output
-    assert not cluster.file("tl-3", "").exists()
-    cluster.hosts["tl-3"].run("mv", "/opt/kept", "/opt/timelock")
-    run = cluster.play(version)
+    try:
+        output = refused(cluster, "server-data-lost", version)
+        assert "tl-3 has no data and no record of this cluster" in output
+        assert not cluster.file("tl-3", "").exists()
+    finally:
+        cluster.hosts["tl-3"].run("sh", "-c", "rm -rf /opt/timelock && mv /opt/kept /opt/timelock")
+        run = cluster.play(version)
     assert run.ok, run.tail
