@@ -166,6 +166,8 @@ class Postgres:
         """A database, and a login of the same name that owns it; returns the login's password."""
         password = secrets.token_hex(12)
         with self.connect() as session:
+            # Tests log in thousands of times. Servers before 16 have no such setting.
+            session.execute("SELECT set_config(name, '16', false) FROM pg_settings WHERE name = 'scram_iterations'")
             session.execute(
                 sql.SQL("CREATE ROLE {} LOGIN PASSWORD {}").format(sql.Identifier(name), sql.Literal(password))
             )

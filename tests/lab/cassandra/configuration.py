@@ -95,7 +95,8 @@ def _yaml(folder: Path, version: Version, addresses: list[str], index: int, clus
     }
     if version.has_thrift:
         settings["start_rpc"] = True
-        settings["commitlog_sync_batch_window_in_ms"] = 2
+        # Each write asks for a sync at once; this is how often an idle node looks.
+        settings["commitlog_sync_batch_window_in_ms"] = 100
     if version.release >= (3, 0):
         settings["hints_directory"] = str(folder / "hints")
     if version.release >= (3, 11):
@@ -132,6 +133,7 @@ def java_options(folder: Path, version: Version, jars: list[Path]) -> list[str]:
         "consistent.rangemovement": "false",
         "shutdown_announce_in_ms": 0,
         "available_processors": 2,
+        "approximate_time_precision_ms": 100,
         "auth_bcrypt_gensalt_log2_rounds": 4,
     }
     if version.release < (3, 0):

@@ -94,13 +94,19 @@ def _compile_templates_once(jinja):
 
 
 def _compile_collections_once(finder):
-    """Ansible imports them by a loader of its own, which compiles each file in each process."""
+    """Ansible imports them by a loader of its own, which compiles each file and parses each runtime.yml anew."""
+    parse = finder._meta_yml_to_dict
+
+    def parsed(source, name):
+        own = key_of(__version__, "runtime.yml", source)
+        return kept(own) or keep(own, parse(source, name))
 
     def compiled(source, filename, *options, **more):
         own = key_of(filename, source)
         return kept(own) or keep(own, compile(source, filename, *options, **more))
 
     finder.compile = compiled
+    finder._meta_yml_to_dict = parsed
 
 
 def _load_plugins_first(manager):

@@ -9,6 +9,8 @@ call on one of the lab's hosts costs. Python imports this file by itself, by its
 
 from __future__ import annotations
 
+import atexit
+import functools
 import gc
 import zipimport
 
@@ -24,4 +26,7 @@ def _compiled(name: str, source: bytes) -> object:
 
 if FOLDER:
     gc.disable()
+    # Python collects once more as it ends, and unpacks each file twice: for its name, and for its code.
+    atexit.register(gc.freeze)
+    zipimport._get_module_code = functools.cache(zipimport._get_module_code)
     zipimport._compile_source = _compiled

@@ -85,13 +85,11 @@ def _run(options: argparse.Namespace) -> None:
         serve(options.listen, read.port, timestamps, take)
         log("INFO", "com.palantir.atlasdb.factory.TransactionManagers", "Successfully created, and now returning a"
             " transaction manager: this may not be fully initialised.")  # fmt: skip
-        Load(options.shared / "load.json", take).start()
         work_when_idle(take, store.replace_broken)
         if configuration.parse_version(options.atlasdb_version) >= WHEN_IDLE_SINCE:
             punch_every_minute(take, store)
-        # Not signal.pause: after a SIGSTOP another thread may get the SIGTERM, and this one would never hear of it.
-        while True:
-            time.sleep(0.1)
+        # This thread must keep waking: after a SIGSTOP another may get the SIGTERM, and it would never hear of it.
+        Load(options.shared / "load.json", take).run()
 
 
 def _create(read: configuration.Configuration, options: argparse.Namespace, store: BoundStore) -> Timestamps:

@@ -33,15 +33,23 @@ class Load:
         self._span = 1
         self._wanted = threading.Event()
 
-    def start(self) -> None:
-        self._read_control()
-        for target in (self._watch, self._single, self._range):
+    def run(self) -> None:
+        """Until the process ends."""
+        for target in (self._single, self._range):
             threading.Thread(target=target, daemon=True).start()
-
-    def _watch(self) -> None:
+        read = None
         while True:
+            if (version := self._version_of_control()) != read:
+                read = version
+                self._read_control()
             time.sleep(CONTROL_PAUSE)
-            self._read_control()
+
+    def _version_of_control(self) -> tuple[int, int] | None:
+        try:
+            found = self._control.stat()
+        except FileNotFoundError:
+            return None
+        return found.st_ino, found.st_mtime_ns
 
     def _read_control(self) -> None:
         try:
