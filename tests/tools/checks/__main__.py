@@ -8,7 +8,7 @@ usage: python -m checks NAME...
 
 A name is a check's or a group's; `test` is what `make test` runs, and `rest` what `make test-all` runs after it, but
 for what has passed here already, and would read the same files again. What a check prints goes to .build/logs, and is
-shown where it fails. Checks that run fleets mostly wait, so they have a lane of their own, and the others fill what
+shown where it fails. Checks that run servers mostly wait, so they have lanes of their own, and the others fill what
 time they leave. Ends with 1 where a check failed.
 """
 
@@ -57,7 +57,6 @@ FILES = [
     first("yamllint", style.yamllint, "lint"),
     first("oldest-python", style.oldest_python, "lint"),
     first("units", suites.units),
-    first("store", suites.store, "integration"),
     then("changelog", style.changelog, "lint"),
     then("licences", style.licences, "lint"),
     then("package", package.package, "lint"),
@@ -68,21 +67,23 @@ FILES = [
     then("properties", suites.properties, reads=("plugins/", "tests/conftest.py", "tests/unit/")),
     then("sanity", sanity.sanity, reads=COLLECTION),
 ]
+STORES = [first("store", suites.store, "integration")]
 FLEETS = [
     first("stories", suites.stories, "integration"),
     first("controls", suites.controls, "integration"),
-    # The longest comes last: when it ends, the other lane has ended as well.
+    # The longest comes last: when it ends, the other lanes have ended as well.
     then("molecule", suites.molecule),
     then("integration", suites.integration),
 ]
+LANES = (FILES, STORES, FLEETS)
 
 
 def chosen(names: list[str]) -> list[list[Check]]:
     """The lanes with the checks that the names stand for."""
-    known = frozenset().union(*(each.groups for each in FILES + FLEETS))
+    known = frozenset().union(*(each.groups for lane in LANES for each in lane))
     if unknown := sorted(set(names) - known):
         sys.exit(f"No such check: {', '.join(unknown)}. There are: {', '.join(sorted(known))}")
-    return [[each for each in lane if each.groups & set(names)] for lane in (FILES, FLEETS)]
+    return [[each for each in lane if each.groups & set(names)] for lane in LANES]
 
 
 def run(lane: list[Check], nice: int, again: bool) -> list[Outcome]:
@@ -128,10 +129,10 @@ def summarise(outcomes: list[Outcome]) -> None:
 
 def main(names: list[str]) -> int:
     with ThreadPoolExecutor() as lanes:
-        outcomes = sum(lanes.map(run, chosen(names), (NICE, 0), (names != [REST],) * 2), [])
+        outcomes = sum(lanes.map(run, chosen(names), (NICE, 0, 0), (names != [REST],) * len(LANES)), [])
     summarise(outcomes)
     if names == ["test"]:
-        left = [each.name for each in FILES + FLEETS if REST in each.groups]
+        left = [each.name for lane in LANES for each in lane if REST in each.groups]
         print(f"Left to `make test-all`: {', '.join(left)}")
     return 1 if any(outcome.result == "failed" for outcome in outcomes) else 0
 

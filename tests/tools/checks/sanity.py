@@ -44,7 +44,8 @@ def provide_get_pip() -> None:
     if not source.exists():
         partial = tempfile.mkdtemp(dir=WORK)
         command = [sys.executable, "-m", "pip", "install", "--quiet", "--target", partial, f"pip=={version}"]
-        subprocess.run(command, check=True)
+        # What it compiles to lies beside it, and is copied with it.
+        subprocess.run(command, check=True, env={**os.environ, "PYTHONPYCACHEPREFIX": ""})
         os.rename(partial, source)
     cached = HOME / f".ansible/test/cache/get_pip_{version.replace('.', '_')}.py"
     cached.parent.mkdir(parents=True, exist_ok=True)

@@ -67,8 +67,8 @@ def integration(log: Log) -> None:
     unchanged = passed.recall("equipment") == equipment or passed.elsewhere(places)
     if unchanged:
         others += ["-o", f"unchanged={' '.join(EQUIPMENT_TESTS)}"]
-    # Fleets wait a third of their time.
-    _pytest(log, "integration", [INTEGRATION], 3, *others)
+    # Fleets wait up to half of their time.
+    _pytest(log, "integration", [INTEGRATION], 4, *others)
     if not unchanged:
         passed.keep("equipment", equipment)
 
