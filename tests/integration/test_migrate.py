@@ -24,7 +24,9 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils import journal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.steps import STEPS as TITLED
 
 from fleet import ACTIVE, CASSANDRA, INVALIDATED, STEPS, STORES, Fleet, Run, fleet, lab
+from lab import by_hand
 from lab.layout import POSTGRES
+from lab.node.store import INITIAL_BOUND
 from lab.service import Service
 
 __all__ = ["lab"]
@@ -97,6 +99,9 @@ class _CommandLines:
 def story(lab, tmp_path_factory):
     with fleet(lab, tmp_path_factory.mktemp("fleet"), 2, 2, managers=("sls", "command"), stores=STORES) as services:
         _put_canaries(services)
+        # Status samples the history once a minute, and a service here may move in its first minute.
+        for service in services.services:
+            by_hand.store(lab, service.name).punch(INITIAL_BOUND, seconds_ago=600)
         told = SimpleNamespace(fleet=services, looks=[], runs={}, log=services.inventory.with_name("ansible.log"))
         one, _other = services.services
 

@@ -44,7 +44,7 @@ class StoreByHand(Protocol):
     def put_back(self) -> None:
         """The very bound that was invalidated is the live one again."""
 
-    def punch(self, timestamp: int) -> None:
+    def punch(self, timestamp: int, seconds_ago: float = 0) -> None:
         """Write the timestamp down by wall clock, as a node does once a minute."""
 
 
@@ -78,8 +78,8 @@ class PostgresByHand:
     def put_back(self) -> None:
         rename_column(self._lab, self._service, BACKUP, LIVE)
 
-    def punch(self, timestamp: int) -> None:
-        row = relational.punched(time.time(), timestamp)
+    def punch(self, timestamp: int, seconds_ago: float = 0) -> None:
+        row = relational.punched(time.time() - seconds_ago, timestamp)
         with tables(self._lab, self._service) as session:
             session.execute(relational.PUNCH.format("_punch"), row)
 

@@ -84,8 +84,8 @@ class CassandraByHand:
         self.set(TS, self.cells()[OLD_TS])
         self.delete(OLD_TS)
 
-    def punch(self, timestamp: int) -> None:
-        time_of_row, value = punch.row_name(time.time()).hex(), punch.encode(timestamp).hex()
+    def punch(self, timestamp: int, seconds_ago: float = 0) -> None:
+        time_of_row, value = punch.row_name(time.time() - seconds_ago).hex(), punch.encode(timestamp).hex()
         self.run(
             f'INSERT INTO "{self.keyspace}"."_punch" (key, column1, column2, value)'
             f" VALUES (0x{time_of_row}, 0x{punch.COLUMN.hex()}, {~timestamp}, 0x{value}) USING TIMESTAMP {timestamp}"
