@@ -66,8 +66,6 @@ class ActionModule(Journalled, Rendering, NodeAction):
         staged = self.on_node("node_stage", arguments, task_vars)
         if went_wrong(staged):
             return staged
-        # Unless the plan has done it, packing would add half a second to the outage.
-        self.pack(("node_offline", "node_online"), task_vars)
         return {
             "changed": staged["changed"],
             "diff": {"prepared": new.diff_redacted},

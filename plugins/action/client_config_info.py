@@ -39,15 +39,6 @@ def _absolute_files(timelock: dict | None) -> list:
     return [path for path in paths if path and path.startswith("/")]
 
 
-_NEEDED_LATER = ("node_stage", "node_offline", "node_online")
-
-
-def _own_share(hosts: list, host: str) -> tuple:
-    """Packing takes a quarter of a second per module. The first hosts share that, so it takes several processors."""
-    first = list(hosts[: len(_NEEDED_LATER)])
-    return _NEEDED_LATER[first.index(host) :: len(first)] if host in first else ()
-
-
 def _require_known_options(timelock: object) -> None:
     """Refuse misspelt SSL options, which argument validation would not report under the inventory's name."""
     given = timelock.get("ssl") if isinstance(timelock, dict) else None
@@ -96,8 +87,6 @@ class ActionModule(Rendering, NodeAction):
         probe = look_at_node(first_question(params))
         if went_wrong(probe):
             return probe
-        if "timelock_applied_plan" in task_vars and not self._task.check_mode:
-            self.pack(_own_share(task_vars["ansible_play_batch"], task_vars["inventory_hostname"]), task_vars)
         leaving = params["reverse"] or params["rename_to"]
         rendered = None if leaving else self.rendered(params["template"], task_vars)
         look = describe(probe, {key: params[key] for key in (*CONFIG, "reverse", "rename_to")}, rendered)

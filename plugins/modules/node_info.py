@@ -255,36 +255,12 @@ python:
   type: str
 """
 
-from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.info import look
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.module_base import node_arguments, run_module
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.module_base import run_operation
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.node_info import OPERATION
 
 
 def main() -> None:
-    module = AnsibleModule(
-        argument_spec={
-            **node_arguments(),
-            "library_paths": {"type": "list", "elements": "path", "default": []},
-            "required_files": {"type": "list", "elements": "path", "default": []},
-            "timelock": {
-                "type": "dict",
-                "options": {
-                    "servers": {"type": "list", "elements": "str", "required": True},
-                    "ssl_json": {"type": "str", "required": True, "no_log": True},
-                    "connect": {"type": "bool", "default": True},
-                },
-            },
-        },
-        supports_check_mode=True,
-    )
-
-    def work(result: dict) -> None:
-        parameters = module.params
-        node = Node.from_parameters(parameters)
-        result.update(look(node, parameters["library_paths"], parameters["required_files"], parameters["timelock"]))
-
-    run_module(module, work)
+    run_operation(OPERATION)
 
 
 if __name__ == "__main__":

@@ -128,87 +128,12 @@ elapsed_at_proof:
   type: float
 """
 
-import time
-
-from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.atlasdb.timelock.plugins.module_utils.addresses import Endpoints
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.epoch import (
-    MIGRATE,
-    REHEARSE,
-    RENAME,
-    REPAIR,
-    REVERSE,
-    SERVER_LIST,
-    obey,
-    require_current,
-)
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.hold_trial import try_hold
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.lock import node_lock
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.module_base import (
-    effect_arguments,
-    run_module,
-    run_of,
-)
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.offline import (
-    go_offline,
-    prove,
-    recall,
-    would_change,
-)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.module_base import run_operation
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.node_offline import OPERATION
 
 
 def main() -> None:
-    began = time.monotonic()
-    module = AnsibleModule(
-        argument_spec={
-            **effect_arguments(),
-            "state": {"type": "str", "choices": ["offline", "proved", "held", "tried"], "default": "offline"},
-            "kvs_ports": {"type": "list", "elements": "int", "default": []},
-            "kvs_addresses": {"type": "list", "elements": "str", "default": []},
-            "planned": {"type": "list", "elements": "dict", "default": []},
-            "atlasdb_version": {"type": "dict"},
-            "playbook": {
-                "type": "str",
-                "choices": [MIGRATE, REVERSE, RENAME, REPAIR, SERVER_LIST, REHEARSE],
-                "default": MIGRATE,
-            },
-        },
-        supports_check_mode=True,
-    )
-    parameters = module.params
-    store = None
-    if parameters["kvs_ports"]:
-        try:
-            store = Endpoints(parameters["kvs_addresses"], parameters["kvs_ports"])
-        except ValueError as error:
-            module.fail_json(msg=str(error))
-
-    def work(result: dict) -> None:
-        result["noticed"] = []
-        node, run, state = Node.from_parameters(parameters), run_of(parameters), parameters["state"]
-        stop = state == "offline"
-        planned = [{"pid": one.get("pid"), "start": one.get("start")} for one in parameters["planned"]]
-        if module.check_mode:
-            require_current(node.install, run)
-            result["changed"] = state == "tried" or (state != "proved" and would_change(node, stop, planned))
-            return
-        with node_lock(node.install, run.run_id, parameters["lock_timeout"]):
-            obey(node.install, run)
-            if state in ("proved", "tried"):
-                recall(node, result)
-            else:
-                go_offline(node, run, result, stop, planned, parameters["atlasdb_version"])
-            if state == "tried":
-                result["changed"] = True
-                try_hold(node)
-            if state == "held":
-                return
-            elapsed = time.monotonic() - began
-            result["proofs"] = prove(node, store)
-            result["elapsed_at_proof"] = elapsed
-
-    run_module(module, work)
+    run_operation(OPERATION)
 
 
 if __name__ == "__main__":

@@ -177,97 +177,12 @@ elapsed_at_proof:
   type: float
 """
 
-import time
-
-from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import heritage
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.epoch import Run, obey, require_current
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.lock import node_lock
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.module_base import (
-    effect_arguments,
-    run_module,
-    run_of,
-)
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.online import (
-    Starting,
-    prove_configured,
-    put_back,
-    require_handover,
-    switch_in,
-    wants_start,
-)
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.rewriting import SETTINGS
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.module_base import run_operation
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.node_online import OPERATION
 
 
 def main() -> None:
-    began = time.monotonic()
-    module = AnsibleModule(
-        argument_spec={
-            **effect_arguments(),
-            "state": {"type": "str", "choices": ["timelock", "embedded", "kept"], "required": True},
-            "handover": {"type": "dict", "default": {}},
-            "timelock_endpoints": {"type": "list", "elements": "str", "default": []},
-            "looked_at": {
-                "type": "dict",
-                "options": {"install": {"type": "str", "required": True}, "runtime": {"type": "str"}},
-            },
-            "start": {"type": "bool", "default": True},
-            "log_path": {"type": "path"},
-        },
-        supports_check_mode=True,
-    )
-    parameters = module.params
-
-    def work(result: dict) -> None:
-        node, run = Node.from_parameters(parameters), run_of(parameters)
-        if parameters["state"] == "timelock":
-            require_handover(parameters["handover"], run)
-        if module.check_mode:
-            require_current(node.install, run)
-            result["switched"] = result["changed"] = _change(node, run, parameters, effects=False)
-            result["started"] = parameters["start"] and result["switched"]
-            return
-        with node_lock(node.install, run.run_id, parameters["lock_timeout"]):
-            obey(node.install, run)
-            result["switched"] = result["changed"] = _change(node, run, parameters, effects=True)
-            result.update(started=False, proof=None, proofs=[])
-            if parameters["start"] and wants_start(node, parameters["state"]):
-                _start(node, module, began, result)
-                heritage.forget(node)
-            elif parameters["state"] == "timelock":
-                result["elapsed_at_proof"] = time.monotonic() - began
-                result["proofs"] = [prove_configured(node)]
-            elif not wants_start(node, parameters["state"]):
-                heritage.forget(node)
-
-    run_module(module, work)
-
-
-def _change(node: Node, run: Run, parameters: dict, effects: bool) -> bool:
-    if parameters["state"] == "timelock":
-        return switch_in(node, run, effects, parameters["looked_at"])
-    return put_back(node, run, effects, parameters["state"] == "kept")
-
-
-def _start(node: Node, module: AnsibleModule, began: float, result: dict) -> None:
-    parameters = module.params
-    endpoints = parameters["timelock_endpoints"] if parameters["state"] == "timelock" else []
-    starting = Starting(node, endpoints, parameters["log_path"] or "")
-    command = None
-    if starting.is_needed():
-        result.update(started=True, changed=True)
-        command = starting.start()
-    try:
-        result["proof"], moment = starting.await_service(command)
-    finally:
-        result["rewritten"] = [one._asdict() for one in starting.rewritten]
-    if warning := command and starting.other_user(result["proof"]):
-        module.warn(warning)
-    for one in starting.rewritten:
-        module.warn(f"The start of {node.service.name} has rewritten {one.path}, with {SETTINGS[one.how]} settings.")
-    result["elapsed_at_proof"] = moment - began
-    result["proofs"] = [result["proof"]]
+    run_operation(OPERATION)
 
 
 if __name__ == "__main__":

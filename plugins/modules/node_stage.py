@@ -88,84 +88,12 @@ staged:
   type: dict
 """
 
-import base64
-import binascii
-
-from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk, hold, staging
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.epoch import Run, obey, require_current
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.lock import node_lock
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.module_base import (
-    effect_arguments,
-    run_module,
-    run_of,
-)
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.validation import NewFiles, validate
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.module_base import run_operation
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.node_stage import OPERATION
 
 
 def main() -> None:
-    module = AnsibleModule(
-        argument_spec={
-            **effect_arguments(),
-            "content_b64": {"type": "str", "required": True, "no_log": True},
-            "source_sha256": {"type": "str", "required": True},
-            "runtime_content_b64": {"type": "str", "no_log": True},
-            "runtime_source_sha256": {"type": "str"},
-            "embedded": {"type": "bool", "default": False},
-            "from_timelock": {"type": "bool", "default": False},
-            "validate": {"type": "str", "no_log": True},
-        },
-        required_together=[("runtime_content_b64", "runtime_source_sha256")],
-        supports_check_mode=True,
-    )
-    parameters = module.params
-    try:
-        content = base64.b64decode(parameters["content_b64"], validate=True)
-        runtime = parameters["runtime_content_b64"]
-        runtime_content = None if runtime is None else base64.b64decode(runtime, validate=True)
-    except binascii.Error:
-        module.fail_json(msg="content_b64 and runtime_content_b64 must be Base64.")
-    if runtime_content is not None and not parameters["runtime_path"]:
-        module.fail_json(msg="runtime_content_b64 needs runtime_path.")
-
-    def work(result: dict) -> None:
-        node, run = Node.from_parameters(parameters), run_of(parameters)
-        if module.check_mode:
-            require_current(node.install, run)
-            _stage(node, run, parameters, content, runtime_content, result, effects=False)
-            return
-        with node_lock(node.install, run.run_id, parameters["lock_timeout"]):
-            obey(node.install, run)
-            _stage(node, run, parameters, content, runtime_content, result, effects=True)
-
-    run_module(module, work)
-
-
-def _stage(
-    node: Node, run: Run, parameters: dict, content: bytes, runtime_content: bytes | None, result: dict, effects: bool
-) -> None:
-    marker = hold.read_marker(node.install)
-    belongs = None if runtime_content is None else disk.sha256(runtime_content)
-    which = (parameters["embedded"], parameters["from_timelock"])
-    about = staging.plan(node.install, run, content, parameters["source_sha256"], marker, belongs, *which)
-    todo = [(node.install, about, content)]
-    if runtime_content is not None:
-        expected = parameters["runtime_source_sha256"]
-        runtime_about = staging.plan(node.runtime, run, runtime_content, expected, None, None, *which)
-        todo.insert(0, (node.runtime, runtime_about, runtime_content))
-    if effects and parameters["validate"]:
-        validate(node, marker, parameters["validate"], NewFiles(content, runtime_content))
-    for beside, note, data in todo:
-        if not staging.is_staged(beside, note, data):
-            if effects:
-                staging.stage(beside, note, data)
-            result["changed"] = True
-    if not node.manager.has_barrier(node.install.marker):
-        if effects:
-            node.manager.install_barrier(node.install.marker)
-        result["changed"] = True
-    result["staged"] = about
+    run_operation(OPERATION)
 
 
 if __name__ == "__main__":

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from ansible.plugins.action import ActionBase
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.modules.node_call import NODE_MODULES
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.supported_core import require_supported_core
 
 require_supported_core()
@@ -38,16 +39,15 @@ class NodeAction(ActionBase):
 
     def on_node(self, module: str, arguments: dict, task_vars: dict) -> dict:
         """The result of the collection's ``module`` on the node; arguments that are None are left out."""
-        return self._execute_module(
-            module_name=f"{COLLECTION}.{module}",
-            module_args={key: value for key, value in arguments.items() if value is not None},
-            task_vars=task_vars,
-        )
+        given = {key: value for key, value in arguments.items() if value is not None}
+        return self._execute_module(**call_of(module, given), task_vars=task_vars)
 
-    def pack(self, modules: tuple[str, ...], task_vars: dict) -> None:
-        """Have Ansible pack the collection's ``modules`` for the node, which it does once a run, at their first use."""
-        for module in modules:
-            self._configure_module(f"{COLLECTION}.{module}", {}, task_vars)
+
+def call_of(module: str, arguments: dict) -> dict:
+    """What to send to a host so that it does the work of the collection's ``module``, for ``_execute_module``."""
+    if module in NODE_MODULES:
+        module, arguments = "node_call", {**arguments, "module": module}
+    return {"module_name": f"{COLLECTION}.{module}", "module_args": arguments}
 
 
 def went_wrong(result: dict) -> bool:

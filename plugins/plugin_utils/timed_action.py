@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from ansible.plugins.action import ActionBase
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import later_stamp, stamp_now
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.node_action import COLLECTION
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.node_action import call_of
 
 
 class TimedAction(ActionBase):
@@ -28,7 +28,7 @@ class TimedAction(ActionBase):
     def run(self, tmp=None, task_vars=None):
         result = super().run(tmp, task_vars)
         began = stamp_now()
-        result.update(self._execute_module(module_name=f"{COLLECTION}.{self.module}", task_vars=task_vars))
+        result.update(self._execute_module(**call_of(self.module, self._task.args), task_vars=task_vars))
         taken = later_stamp(began, float(result.pop(self.elapsed, 0.0) or 0.0))
         return {**result, **self.stamped(result, taken, task_vars)}
 

@@ -29,7 +29,7 @@ cd {folder} || exit 1
 PAYLOAD=$(mktemp payload.XXXXXX)
 cat >"$PAYLOAD"
 for MODULE in $(ls | sed -n 's/^late-//p'); do
-    if grep -q "plugins.modules.$MODULE" "$PAYLOAD"; then
+    if grep -q '"module": "'"$MODULE" "$PAYLOAD"; then
         mv "late-$MODULE" "is-late-$MODULE"
         export PAYLOAD MODULE
         exec setsid -w sh -c 'echo $$ >pid-$MODULE.new; mv pid-$MODULE.new pid-$MODULE; kill -STOP $$

@@ -6,13 +6,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from functools import partial
+from typing import NamedTuple
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.epoch import Run
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service_managers import MANAGERS
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+
+
+class Operation(NamedTuple):
+    """A node module: its options, and the work that fills in its result."""
+
+    argument_spec: dict
+    work: Callable[[AnsibleModule, dict], None]
+    required_together: Sequence[Sequence[str]] = ()
 
 
 def node_arguments() -> dict:
@@ -58,6 +68,13 @@ def run_of(parameters: dict) -> Run:
     """The run that acts."""
     named = {"playbook": parameters["playbook"]} if "playbook" in parameters else {}
     return Run(parameters["service_name"], parameters["epoch"], parameters["run_id"], parameters["operator"], **named)
+
+
+def run_operation(operation: Operation, **more_options: dict) -> None:
+    """Check the module's arguments, do its work, and exit."""
+    options = {**operation.argument_spec, **more_options}
+    module = AnsibleModule(options, required_together=operation.required_together, supports_check_mode=True)
+    run_module(module, partial(operation.work, module))
 
 
 def run_module(module: AnsibleModule, work: Callable[[dict], None]) -> None:

@@ -31,7 +31,7 @@ WHO = {"run": "r1", "service": "orders", "node": "orders-1", "step": "invalidate
 NOT_OF_A_PLAYBOOK = {"node_stage"}
 """client_config runs it, which is the effect."""
 OF_THE_CONTROLLER = {"handover_report"}
-OF_OTHERS = {"handover_step", "service_play"}
+OF_OTHERS = {"handover_step", "node_call", "service_play"}
 """They run those with an effect, of which each writes its own lines."""
 OF_THE_SERVERS = {"timelock_server_lock", "timelock_server_record"}
 """They hand no service over: servers have a record and a lock of their own, in the folder where they are installed."""

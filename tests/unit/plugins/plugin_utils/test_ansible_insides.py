@@ -29,6 +29,7 @@ USED = {
     "ansible.inventory.manager": [
         "self._inventory = ", "self._sources = ", "def add_dynamic_host(", "def add_dynamic_group(",
     ],
+    "ansible.module_utils.basic": ["def _load_params()"],  # in modules/node_call.py
     "ansible.playbook.base": [
         "self._uuid = get_unique_id()", "self._origin", "self._loader = ", "self._variable_manager = ",
         "def dump_attrs(", "def from_attrs(",

@@ -1,0 +1,36 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The module node_info: a look at a node, which changes nothing."""
+
+from __future__ import annotations
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ..node.info import look
+from ..node.module_base import Operation, node_arguments
+from ..node.node import Node
+
+ARGUMENT_SPEC = {
+    **node_arguments(),
+    "library_paths": {"type": "list", "elements": "path", "default": []},
+    "required_files": {"type": "list", "elements": "path", "default": []},
+    "timelock": {
+        "type": "dict",
+        "options": {
+            "servers": {"type": "list", "elements": "str", "required": True},
+            "ssl_json": {"type": "str", "required": True, "no_log": True},
+            "connect": {"type": "bool", "default": True},
+        },
+    },
+}
+
+
+def node_info(module: AnsibleModule, result: dict) -> None:
+    parameters = module.params
+    node = Node.from_parameters(parameters)
+    result.update(look(node, parameters["library_paths"], parameters["required_files"], parameters["timelock"]))
+
+
+OPERATION = Operation(ARGUMENT_SPEC, node_info)

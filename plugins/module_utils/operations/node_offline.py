@@ -1,0 +1,69 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The module node_offline: a node is held, stopped, and proved to be gone."""
+
+from __future__ import annotations
+
+import time
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ..addresses import Endpoints
+from ..node.epoch import MIGRATE, REHEARSE, RENAME, REPAIR, REVERSE, SERVER_LIST, obey, require_current
+from ..node.hold_trial import try_hold
+from ..node.lock import node_lock
+from ..node.module_base import Operation, effect_arguments, run_of
+from ..node.node import Node
+from ..node.offline import go_offline, prove, recall, would_change
+
+ARGUMENT_SPEC = {
+    **effect_arguments(),
+    "state": {"type": "str", "choices": ["offline", "proved", "held", "tried"], "default": "offline"},
+    "kvs_ports": {"type": "list", "elements": "int", "default": []},
+    "kvs_addresses": {"type": "list", "elements": "str", "default": []},
+    "planned": {"type": "list", "elements": "dict", "default": []},
+    "atlasdb_version": {"type": "dict"},
+    "playbook": {
+        "type": "str",
+        "choices": [MIGRATE, REVERSE, RENAME, REPAIR, SERVER_LIST, REHEARSE],
+        "default": MIGRATE,
+    },
+}
+
+
+def node_offline(module: AnsibleModule, result: dict) -> None:
+    began = time.monotonic()
+    parameters = module.params
+    store = None
+    if parameters["kvs_ports"]:
+        try:
+            store = Endpoints(parameters["kvs_addresses"], parameters["kvs_ports"])
+        except ValueError as error:
+            module.fail_json(msg=str(error))
+    result["noticed"] = []
+    node, run, state = Node.from_parameters(parameters), run_of(parameters), parameters["state"]
+    stop = state == "offline"
+    planned = [{"pid": one.get("pid"), "start": one.get("start")} for one in parameters["planned"]]
+    if module.check_mode:
+        require_current(node.install, run)
+        result["changed"] = state == "tried" or (state != "proved" and would_change(node, stop, planned))
+        return
+    with node_lock(node.install, run.run_id, parameters["lock_timeout"]):
+        obey(node.install, run)
+        if state in ("proved", "tried"):
+            recall(node, result)
+        else:
+            go_offline(node, run, result, stop, planned, parameters["atlasdb_version"])
+        if state == "tried":
+            result["changed"] = True
+            try_hold(node)
+        if state == "held":
+            return
+        elapsed = time.monotonic() - began
+        result["proofs"] = prove(node, store)
+        result["elapsed_at_proof"] = elapsed
+
+
+OPERATION = Operation(ARGUMENT_SPEC, node_offline)

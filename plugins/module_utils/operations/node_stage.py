@@ -1,0 +1,79 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The module node_stage: a node's next configuration, written beside the one in use."""
+
+from __future__ import annotations
+
+import base64
+import binascii
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ..node import disk, hold, staging
+from ..node.epoch import Run, obey, require_current
+from ..node.lock import node_lock
+from ..node.module_base import Operation, effect_arguments, run_of
+from ..node.node import Node
+from ..node.validation import NewFiles, validate
+
+ARGUMENT_SPEC = {
+    **effect_arguments(),
+    "content_b64": {"type": "str", "required": True, "no_log": True},
+    "source_sha256": {"type": "str", "required": True},
+    "runtime_content_b64": {"type": "str", "no_log": True},
+    "runtime_source_sha256": {"type": "str"},
+    "embedded": {"type": "bool", "default": False},
+    "from_timelock": {"type": "bool", "default": False},
+    "validate": {"type": "str", "no_log": True},
+}
+
+
+def node_stage(module: AnsibleModule, result: dict) -> None:
+    parameters = module.params
+    try:
+        content = base64.b64decode(parameters["content_b64"], validate=True)
+        runtime = parameters["runtime_content_b64"]
+        runtime_content = None if runtime is None else base64.b64decode(runtime, validate=True)
+    except binascii.Error:
+        module.fail_json(msg="content_b64 and runtime_content_b64 must be Base64.")
+    node, run = Node.from_parameters(parameters), run_of(parameters)
+    if runtime_content is not None and node.runtime is None:
+        module.fail_json(msg="runtime_content_b64 needs runtime_path, which must differ from path.")
+    if module.check_mode:
+        require_current(node.install, run)
+        _stage(node, run, parameters, content, runtime_content, result, effects=False)
+        return
+    with node_lock(node.install, run.run_id, parameters["lock_timeout"]):
+        obey(node.install, run)
+        _stage(node, run, parameters, content, runtime_content, result, effects=True)
+
+
+def _stage(
+    node: Node, run: Run, parameters: dict, content: bytes, runtime_content: bytes | None, result: dict, effects: bool
+) -> None:
+    marker = hold.read_marker(node.install)
+    belongs = None if runtime_content is None else disk.sha256(runtime_content)
+    which = (parameters["embedded"], parameters["from_timelock"])
+    about = staging.plan(node.install, run, content, parameters["source_sha256"], marker, belongs, *which)
+    todo = [(node.install, about, content)]
+    if runtime_content is not None and node.runtime is not None:
+        expected = parameters["runtime_source_sha256"]
+        runtime_about = staging.plan(node.runtime, run, runtime_content, expected, None, None, *which)
+        todo.insert(0, (node.runtime, runtime_about, runtime_content))
+    if effects and parameters["validate"]:
+        validate(node, marker, parameters["validate"], NewFiles(content, runtime_content))
+    for beside, note, data in todo:
+        if not staging.is_staged(beside, note, data):
+            if effects:
+                staging.stage(beside, note, data)
+            result["changed"] = True
+    if not node.manager.has_barrier(node.install.marker):
+        if effects:
+            node.manager.install_barrier(node.install.marker)
+        result["changed"] = True
+    result["staged"] = about
+
+
+OPERATION = Operation(ARGUMENT_SPEC, node_stage, required_together=[("runtime_content_b64", "runtime_source_sha256")])

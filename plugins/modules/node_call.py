@@ -1,0 +1,92 @@
+#!/usr/bin/python
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: node_call
+short_description: For the roles only. Do the work of one of the four modules of a node
+version_added: 0.3.0
+description:
+  - The collection's actions send this module to a node in place of M(atlasdb.timelock.node_info),
+    M(atlasdb.timelock.node_stage), M(atlasdb.timelock.node_offline) and M(atlasdb.timelock.node_online). Ansible takes
+    a third of a second to pack a module at its first use. So it packs one, and none while a service is down.
+  - The other options, and the results, are those of O(module).
+options:
+  module:
+    description: The module whose work is done.
+    type: str
+    required: true
+    choices: [node_info, node_stage, node_offline, node_online]
+attributes:
+  check_mode:
+    description: As O(module).
+    support: full
+  diff_mode:
+    description: No diff is returned.
+    support: none
+  platform:
+    description: As O(module).
+    platforms: posix
+    support: full
+author:
+  - the atlasdb.timelock authors (!UNKNOWN)
+"""
+
+EXAMPLES = r"""
+- name: Look at a node
+  atlasdb.timelock.node_call:
+    module: node_info
+    path: /etc/orders/install.yml
+    service_name: orders
+    service: {manager: systemd, unit: orders}
+  no_log: true
+"""
+
+RETURN = r""" # """
+
+import gc
+import os
+import sys
+import zipimport
+
+from ansible.module_utils.basic import AnsibleModule, _load_params
+
+NODE_MODULES = ("node_info", "node_stage", "node_offline", "node_online")
+ARGUMENT_SPEC = {"module": {"type": "str", "required": True, "choices": NODE_MODULES}}
+
+
+class _CompilingOnce(zipimport.zipimporter):
+    """Ansible sends a module as a zip of sources. Python's importer compiles each twice, once to learn its name."""
+
+    def get_filename(self, fullname: str) -> str:
+        name = fullname.rpartition(".")[2]
+        return os.path.join(self.archive, self.prefix, name + ("/__init__.py" if self.is_package(fullname) else ".py"))
+
+
+def main() -> None:
+    sys.path_hooks.insert(0, _CompilingOnce)
+    # Only what is needed is imported. Ansible finds what to pack by these statements.
+    from ansible_collections.atlasdb.timelock.plugins.module_utils.node.module_base import run_operation
+
+    module = _load_params().get("module")
+    if module == "node_info":
+        from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.node_info import OPERATION
+    elif module == "node_stage":
+        from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.node_stage import OPERATION
+    elif module == "node_offline":
+        from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.node_offline import OPERATION
+    elif module == "node_online":
+        from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.node_online import OPERATION
+    else:
+        AnsibleModule(ARGUMENT_SPEC, supports_check_mode=True)  # refuses, and names the choices
+        return
+    # Otherwise Python looks through all imported code for garbage, and once more as it ends.
+    gc.freeze()
+    run_operation(OPERATION, **ARGUMENT_SPEC)
+
+
+if __name__ == "__main__":
+    main()
