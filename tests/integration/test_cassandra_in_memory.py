@@ -172,6 +172,16 @@ def test_a_write_that_may_still_be_made_is_never_said_to_have_failed(place, open
     assert isinstance(refused(opened(place.kvs).invalidate, V, None), FateUnknown)
 
 
+@pytest.mark.parametrize("where", ["look", "compare_and_set"])
+def test_an_error_after_a_batch_without_an_answer_leaves_its_fate_unknown(place, opened, monkeypatch, where):
+    def denied(*_arguments, **_options):
+        raise Refusal("kvs-denied", "No permission.")
+
+    store = opened(place.kvs)
+    place.next_write(lambda write: monkeypatch.setattr(place, where, denied) or lost(write))
+    assert isinstance(refused(store.invalidate, V, None), FateUnknown)
+
+
 def test_of_two_runs_that_have_read_the_same_record_only_the_first_takes_the_lock(place, opened):
     store = opened(place.kvs)
     place.next_write(lambda write: take(store, "quick") and write())

@@ -188,6 +188,9 @@ GUARDS = {
     "no_stop_script_is_run_on_a_pid_file_that_names_a_stranger": Guard(
         "node/offline.py", "stranger is not None", OWNERSHIP,
     ),
+    "a_held_service_that_is_started_over_and_over_is_stopped": Guard(
+        "node/online.py", 'offline.end_restarts(node, marker["seen"])', SWITCHING, "pass",
+    ),
     "nothing_is_killed_unless_that_is_allowed": Guard("node/offline.py", "service.stop_kill", OWNERSHIP, "True"),
     # The plan
     "a_service_must_see_the_hold": Guard("node/probe.py", " or self._unread(look)", OWNERSHIP, ""),
@@ -279,15 +282,15 @@ GUARDS = {
         "pass",
     ),
     "a_node_is_held_only_by_a_run_that_it_obeys": Guard(
-        "../modules/node_offline.py", "obey(node.install, run)", f"{NODE}::test_a_newer_run_takes_a_held_node_over",
+        "operations/node_offline.py", "obey(node.install, run)", f"{NODE}::test_a_newer_run_takes_a_held_node_over",
         "pass",
     ),
     "a_node_is_started_only_by_a_run_that_it_obeys": Guard(
-        "../modules/node_online.py", "obey(node.install, run)", f"{NODE}::test_a_newer_run_takes_a_held_node_over",
+        "operations/node_online.py", "obey(node.install, run)", f"{NODE}::test_a_newer_run_takes_a_held_node_over",
         "pass",
     ),
     "systemd_does_not_start_a_held_node": Guard(
-        "../modules/node_stage.py", "node.manager.install_barrier(node.install.marker)",
+        "operations/node_stage.py", "node.manager.install_barrier(node.install.marker)",
         f"{TRIAL}::test_systemd_does_not_start_a_held_node_whatever_its_file_says", "pass",
     ),
     # The next file, and the start
@@ -407,6 +410,14 @@ GUARDS = {
     ),
     "a_write_that_may_still_be_made_has_not_failed": Guard(
         "stores/cassandra.py", "unseen(problem) if sent else problem", CASSANDRA, "problem",
+    ),
+    "a_read_that_fails_after_a_batch_leaves_it_unknown": Guard(
+        "stores/cassandra.py", "as refusal:\n                raise unseen(refusal) if sent", CASSANDRA,
+        "as refusal:\n                raise refusal if sent",
+    ),
+    "a_batch_that_is_refused_leaves_an_earlier_one_unknown": Guard(
+        "stores/cassandra.py", 'unreachable":\n                    raise unseen(refusal)', CASSANDRA,
+        'unreachable":\n                    raise refusal',
     ),
     "a_raise_takes_no_invalidation_back": Guard(
         "stores/bound_changes.py", "raise_only and state.state != ACTIVE", CASSANDRA,

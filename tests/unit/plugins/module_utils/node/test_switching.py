@@ -19,6 +19,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node import (
     staging,
     switching,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.pid_command import PidCommand
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.names import is_hold
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.hosts import (
@@ -146,6 +147,20 @@ def test_a_held_node_gets_no_file_while_its_old_process_lives(staged, step, effe
     staged.hold()
     assert refused(lambda: step(staged, effects=effects)).code == "node-still-running"
     assert is_hold(staged.config.read_bytes())
+
+
+@pytest.mark.parametrize(("restarts", "is_old", "stopped"), [(True, False, True), (True, True, False), (False,) * 3])
+def test_a_held_service_is_stopped_again_only_if_its_manager_has_started_it_anew(
+    staged, monkeypatch, restarts, is_old, stopped
+):
+    monkeypatch.setattr(PidCommand, "restarts_while_held", restarts)
+    staged.hold()
+    if not is_old:
+        staged.end(OWN)
+        staged.start(OTHER, "java", str(staged.config), start=processes.Processes().now() + 1)
+        staged.names(OTHER)
+    assert refused(switch_in, staged).code == "node-still-running"
+    assert (staged.folder / "stopped").exists() == stopped
 
 
 @pytest.mark.parametrize("what", ["staged", "kept", "source"])
