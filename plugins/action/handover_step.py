@@ -11,13 +11,15 @@ from functools import partial
 from typing import Any
 
 from ansible.plugins.action import ActionBase
-from ansible_collections.atlasdb.timelock.plugins.filter.fleet import store_host_looks
 from ansible_collections.atlasdb.timelock.plugins.module_utils.journal import EFFECTS, LOOKS
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.handover_step import (
     ARGUMENT_SPEC,
     handover_step,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.step_arguments import registered
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.step_arguments import (
+    registered,
+    store_host_looks,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.steps import TASKS
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.node_action import COLLECTION

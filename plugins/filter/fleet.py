@@ -21,11 +21,11 @@ from ansible.errors import AnsibleError, AnsibleFilterError
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.parsing.yaml.dumper import AnsibleDumper
 from ansible_collections.atlasdb.timelock.plugins.module_utils import journal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.cluster_sessions import HOSTS
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.scripts import SLS_SCRIPT
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service_managers import has_pid_file
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import step_arguments
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.handover_report import earlier_reports
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.step_arguments import host_looks
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import (
     document,
     expected,
@@ -35,7 +35,6 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import (
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import MIGRATE
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.plan_lines import plan_lines
-from ansible_collections.atlasdb.timelock.plugins.module_utils.pooler_sessions import GROUP as POOLERS
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.outcome import ends_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server import configuration
@@ -283,22 +282,6 @@ def released_locks(results: list, nodes: list) -> dict:
     return {"lines": lines, "all_are_free": not unread and all("epoch" in result for result in results)}
 
 
-def host_looks(results, hostvars):
-    """The looks at hosts' sockets, from the registered results of tasks that loop over host names."""
-    items = [item for registered in results for item in registered.get("results") or []]
-    return [_host_look(item, hostvars[item["item"]]) for item in items]
-
-
-def _host_look(item, variables):
-    host = item["item"]
-    wrong = item.get("failed") or item.get("unreachable") or item.get("skipped")
-    seen = {} if wrong else {key: item[key] for key in ("sockets", "listening", "addresses", "taken")}
-    why = str(item.get("found") or item.get("msg") or "no reason given").rstrip(".") if wrong else None
-    if POOLERS in variables.get("group_names", []):
-        seen.update(pooler=True, servers=item.get("servers", []))
-    return {"host": host, "address": variables.get("ansible_host", host), "failed": why, **seen}
-
-
 def known_so_far(settings: Mapping, hostvars: Mapping) -> dict:
     """A service's settings, and what its preparation has found out until now."""
     return step_arguments.known_so_far(settings, [hostvars[node] for node in settings["nodes"]])
@@ -307,13 +290,8 @@ def known_so_far(settings: Mapping, hostvars: Mapping) -> dict:
 def node_results(settings: Mapping, hostvars: Mapping) -> dict:
     """The task results of each node of a service, and the nodes' looks at the hosts of its store."""
     nodes = [hostvars[node] for node in settings["nodes"]]
-    return {**step_arguments.node_results(settings, nodes), "host_looks": store_host_looks(settings, nodes, hostvars)}
-
-
-def store_host_looks(settings: Mapping, nodes: list[Mapping], hostvars: Mapping) -> list:
-    """What the ``nodes`` of a service have last seen on the hosts of its store."""
-    looks = [node.get("timelock_host_looks", {}) for node in nodes] if settings["view"]["kind"] == HOSTS else []
-    return host_looks(looks, hostvars)
+    looks = step_arguments.store_host_looks(settings, nodes, hostvars)
+    return {**step_arguments.node_results(settings, nodes), "host_looks": looks}
 
 
 def service_waves(services, per_wave, side_by_side=1, forks=None):
@@ -332,7 +310,13 @@ def expected_times(services: dict, batches: dict, folder: str, hostvars: Mapping
         for name, plan in services.items()
         if plan["todo"] == MIGRATE
     }
-    return expected.expected(services, batches, earlier_reports(folder), restarts, datetime.fromisoformat(now()))
+    together = {
+        name
+        for name, way in service_ways(services, repair=False).items()
+        if way == MIGRATE and _said(seen[services[name]["coordinator"]], "timelock_start_together")
+    }
+    reports = earlier_reports(folder)
+    return expected.expected(services, batches, reports, restarts, datetime.fromisoformat(now()), together)
 
 
 def failed_services(facts, services, lost, wave=()):

@@ -21,6 +21,7 @@ from .operations import rolling_steps as rolling
 from .operations.coordinator import Do
 from .operations.step_arguments import ALL, FIRST, LATER, TO_STOP
 from .operations.step_records import Given, Seen
+from .planning.client_migration import AUTOMATED
 from .planning.facts import MIGRATE, MOVES, NEW_LIST, REHEARSE, RENAME, REVERSE, ROLLING
 
 
@@ -113,9 +114,6 @@ STOPS = ("stop", "quiet_stop")
 
 STARTS = (*put_back.FIRST_STARTS, "reverse_start_first", "start_as_before")
 """The steps that end an outage."""
-
-AUTOMATED = "automated"
-"""A migration in which the client invalidates the store itself."""
 
 TURN_BACK = "turn back"
 """The way back that a migration takes by itself, if its first node does not come to serve."""

@@ -9,7 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 
 from ..cluster_sessions import HOSTS, STORE
+from ..planning.client_migration import AUTOMATED
 from ..planning.facts import MIGRATE, REHEARSE, ROLLING, Node
+from ..pooler_sessions import GROUP as POOLERS
 from ..proofs import age
 from ..refusal import Refusal
 
@@ -91,7 +93,7 @@ def _plan(settings: Mapping, coordinator: Mapping) -> Mapping:
 
 def _first_nodes(settings: Mapping, plan: Mapping) -> Sequence[str]:
     """One node starts first, or as many as elect a leader. A client that migrates itself always starts alone."""
-    migrates_itself = settings.get("direction") == MIGRATE and plan.get("migration") == "automated"
+    migrates_itself = settings.get("direction") == MIGRATE and settings.get("way") == AUTOMATED
     if settings.get("start_together") and not migrates_itself:
         return settings["nodes"]
     return plan.get("start_first") or settings["nodes"][:1]
@@ -169,3 +171,25 @@ _REGISTERED = {
 
 def _results(nodes: Sequence[Mapping]) -> dict:
     return {what: [node.get(variable, {}) for node in nodes] for what, variable in _REGISTERED.items()}
+
+
+def store_host_looks(settings: Mapping, nodes: Sequence[Mapping], hostvars: Mapping) -> list[dict]:
+    """What the ``nodes`` of a service have last seen on the hosts of its store."""
+    looks = [node.get("timelock_host_looks", {}) for node in nodes] if settings["view"]["kind"] == HOSTS else []
+    return host_looks(looks, hostvars)
+
+
+def host_looks(results: Iterable[Mapping], hostvars: Mapping) -> list[dict]:
+    """The looks at hosts' sockets, from the registered results of tasks that loop over host names."""
+    items = [item for result in results for item in result.get("results") or []]
+    return [_host_look(item, hostvars[item["item"]]) for item in items]
+
+
+def _host_look(item: Mapping, variables: Mapping) -> dict:
+    host = item["item"]
+    wrong = item.get("failed") or item.get("unreachable") or item.get("skipped")
+    seen = {} if wrong else {key: item[key] for key in ("sockets", "listening", "addresses", "taken")}
+    why = str(item.get("found") or item.get("msg") or "no reason given").rstrip(".") if wrong else None
+    if POOLERS in variables.get("group_names", []):
+        seen.update(pooler=True, servers=item.get("servers", []))
+    return {"host": host, "address": variables.get("ansible_host", host), "failed": why, **seen}

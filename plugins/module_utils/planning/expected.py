@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from datetime import datetime, timedelta
 from heapq import heapreplace
 from itertools import islice
@@ -35,20 +35,22 @@ _PROCESSORS_OF_ONE = 1.7
 """The processors that the work for one service keeps busy, from the same page."""
 
 
-def expected(services: dict, batches: dict, reports: Iterable[dict], restarts: Mapping, now: datetime) -> dict:
+def expected(
+    services: dict, batches: dict, reports: Iterable[dict], restarts: Mapping, now: datetime, together: Collection = ()
+) -> dict:
     """``outage_seconds`` by service, ``run_seconds`` from the first step to the last, and the same in ``lines``.
 
     ``services`` are plans by name, ``batches`` their waves, and ``restarts`` the seconds that their restarts take. A
     service's own last time counts first, then its rehearsal, then its restart, then the median of the others. Services
     that share an outage get no estimate. Each time is brought from the number of services at a time with which it was
-    measured to the number of this run.
+    measured to the number of this run. ``together`` are the services whose nodes all start at once.
     """
     moving = {name: plan for name, plan in services.items() if plan["todo"] in _ENDS}
     side_by_side = batches["at_once"] > 1
     known = {}
     if side_by_side or len(batches["sizes"]) == len(moving):
         earlier = _earlier(reports, {_ENDS[one["todo"]] for one in moving.values()})
-        known = {**_by_restart(moving, restarts), **_by_rehearsal(moving), **earlier}
+        known = {**_by_restart(moving, restarts, together), **_by_rehearsal(moving, together), **earlier}
     if not known:
         return {"outage_seconds": {}, "run_seconds": None, "lines": []}
     usual = _Times(*(round(median(times), 1) for times in zip(*known.values())))
@@ -76,19 +78,20 @@ def in_words(seconds: float) -> str:
     return f"{seconds:.0f} s" if seconds < 120 else f"{seconds / 60:.0f} min"
 
 
-def _by_restart(plans: dict, restarts: Mapping) -> dict:
-    """One node starts before the others, so a service with several nodes waits for two restarts."""
+def _by_restart(plans: dict, restarts: Mapping, together: Collection) -> dict:
+    """Where one node starts before the others, a service with several nodes waits for two restarts."""
+    starts = {name: 1 if name in together else min(len(plan["nodes"]), 2) for name, plan in plans.items()}
     return {
-        name: _Times(restarts[name] + _ADDED.outage, restarts[name] * min(len(plan["nodes"]), 2) + _ADDED.whole)
-        for name, plan in plans.items()
+        name: _Times(restarts[name] + _ADDED.outage, restarts[name] * starts[name] + _ADDED.whole)
+        for name in plans
         if restarts.get(name)
     }
 
 
-def _by_rehearsal(plans: dict) -> dict:
+def _by_rehearsal(plans: dict, together: Collection) -> dict:
     """A rehearsal has measured a restart. One that stopped all nodes together has measured the outage too."""
     last = {name: one for name, plan in plans.items() if plan["todo"] == MIGRATE and (one := plan.get("rehearsed"))}
-    times = _by_restart(plans, {name: one["restart_seconds"] for name, one in last.items()})
+    times = _by_restart(plans, {name: one["restart_seconds"] for name, one in last.items()}, together)
     return {name: own._replace(outage=last[name]["outage_seconds"] or own.outage) for name, own in times.items()}
 
 

@@ -2,19 +2,22 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-atlasdb_service:
-  manager: "{{ atlasdb_service_manager }}"
-  unit: "{{ atlasdb_service_unit }}"
-  start_command: "{{ atlasdb_start_command }}"
-  stop_command: "{{ atlasdb_stop_command }}"
-  pid_file: "{{ atlasdb_pid_file }}"
-  manager_user: "{{ atlasdb_manager_user }}"
-  manager_command: "{{ atlasdb_manager_command }}"
-  ports: "{{ atlasdb_service_ports }}"
-  health_url: "{{ atlasdb_health_url }}"
-  stop_timeout: "{{ atlasdb_stop_timeout }}"
-  stop_kill: "{{ atlasdb_stop_kill }}"
-  start_timeout: "{{ atlasdb_start_timeout }}"
+# One template takes less time than one for each key.
+atlasdb_service: >-
+  {{ {
+    'manager': atlasdb_service_manager,
+    'unit': atlasdb_service_unit,
+    'start_command': atlasdb_start_command,
+    'stop_command': atlasdb_stop_command,
+    'pid_file': atlasdb_pid_file,
+    'manager_user': atlasdb_manager_user,
+    'manager_command': atlasdb_manager_command,
+    'ports': atlasdb_service_ports,
+    'health_url': atlasdb_health_url,
+    'stop_timeout': atlasdb_stop_timeout,
+    'stop_kill': atlasdb_stop_kill,
+    'start_timeout': atlasdb_start_timeout,
+  } }}
 atlasdb_files_looked_at:
   install: "{{ atlasdb_look.content.files.install.sha256 }}"
   runtime: "{{ (atlasdb_look.content.files.runtime or {}).sha256 | default(none) }}"

@@ -20,13 +20,15 @@ timelock_verdict: >-
 
 # TimeLock, as the controller and the nodes reach it.
 timelock_urls: "{{ timelock_server_urls | atlasdb.timelock.base_urls(timelock_protocol) }}"
-timelock_connection:
-  servers: "{{ timelock_urls }}"
-  ca_path: "{{ timelock_ca_path or none }}"
-  client_cert: "{{ timelock_client_cert or none }}"
-  client_key: "{{ timelock_client_key or none }}"
-  validate_certs: "{{ timelock_validate_certs }}"
-  timeout: "{{ timelock_timeout }}"
+timelock_connection: >-
+  {{ {
+    'servers': timelock_urls,
+    'ca_path': timelock_ca_path or none,
+    'client_cert': timelock_client_cert or none,
+    'client_key': timelock_client_key or none,
+    'validate_certs': timelock_validate_certs,
+    'timeout': timelock_timeout,
+  } }}
 timelock_client_block:
   servers: "{{ timelock_urls }}"
   ssl: "{{ timelock_client_ssl or {} }}"
@@ -42,6 +44,7 @@ timelock_settings: >-
     'other_clients': timelock_planned.known_clients,
     'run_id': timelock_run_id,
     'direction': timelock_direction,
+    'way': timelock_planned_way,
     'playbook': timelock_playbook,
     'timelock': timelock_connection,
     'take_over': timelock_take_over_run or none,

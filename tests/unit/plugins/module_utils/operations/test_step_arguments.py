@@ -78,19 +78,20 @@ def test_a_node_whose_hook_has_failed_before_its_stop_is_not_called_lost():
 
 
 @pytest.mark.parametrize(
-    ("together", "direction", "plan", "first"),
+    ("together", "direction", "way", "plan", "first"),
     [
-        (False, "migrate", {}, NODES[:1]),
-        (False, "reverse", {"start_first": NODES[:2]}, NODES[:2]),
-        (True, "migrate", {"migration": "manual"}, NODES),
-        (True, "migrate", {"migration": "automated"}, NODES[:1]),
-        (True, "reverse", {"migration": "automated", "start_first": NODES[:2]}, NODES),
+        (False, "migrate", "migrate", {}, NODES[:1]),
+        (False, "reverse", "reverse", {"start_first": NODES[:2]}, NODES[:2]),
+        (True, "migrate", "migrate", {"migration": "manual"}, NODES),
+        (True, "migrate", "migrate", {"migration": "automated"}, NODES),  # a repair
+        (True, "migrate", "automated", {"migration": "automated"}, NODES[:1]),
+        (True, "reverse", "automated", {"migration": "automated", "start_first": NODES[:2]}, NODES),
     ],
 )
 def test_all_nodes_start_together_where_that_is_asked_for_unless_a_client_migrates_itself(
-    together, direction, plan, first
+    together, direction, way, plan, first
 ):
-    settings = SETTINGS | {"start_together": together, "direction": direction}
+    settings = SETTINGS | {"start_together": together, "direction": direction, "way": way}
     assert known_so_far(settings, [prepared(**plan), {}, {}])["first_nodes"] == first
 
 

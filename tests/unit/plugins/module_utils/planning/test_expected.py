@@ -39,9 +39,9 @@ def report(outcome="migrated", together=False, **outages):
     return {"services": {name: {"end": end} for name, end in ends.items()}}
 
 
-def told(*reports, at_once=1, sizes=(1, 1, 1), **restarts):
+def told(*reports, at_once=1, sizes=(1, 1, 1), together=(), **restarts):
     now = datetime.fromisoformat("2026-11-22T23:59:30+00:00")
-    return expected(SERVICES, {"at_once": at_once, "sizes": [*sizes]}, reports, restarts, now)
+    return expected(SERVICES, {"at_once": at_once, "sizes": [*sizes]}, reports, restarts, now, together)
 
 
 def test_a_service_takes_what_it_took_last_and_one_that_never_moved_what_is_usual():
@@ -62,6 +62,11 @@ def test_a_measured_restart_counts_until_the_service_has_a_report_of_its_own():
         "Expected run: 6 min. If it begins now, it ends at 00:05 UTC.",
     ]
     assert told(report(orders=4), orders=60, users=30)["outage_seconds"] == {"orders": 4, "users": 32, "sales": 18}
+
+
+def test_nodes_that_start_together_wait_for_one_restart_and_not_for_two():
+    restarts = {"orders": 60, "users": 60, "sales": 60}
+    assert told(**restarts)["run_seconds"] - told(together={"orders"}, **restarts)["run_seconds"] == 60
 
 
 def test_side_by_side_the_others_wait_for_a_canary():
