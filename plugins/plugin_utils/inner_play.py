@@ -5,7 +5,8 @@
 """A play that runs in a worker, and is part of the run all the same.
 
 The worker sends the run each event for its callbacks, each message, and each change of facts, inventory and recap. It
-does not wait for the run: neither a slow callback nor a prompt of another play makes an outage longer.
+does not wait for the run: neither a slow callback nor a prompt of another play makes an outage longer. A ``pause``
+with a time sleeps in its own worker; a prompt goes to the run's terminal.
 """
 
 from __future__ import annotations

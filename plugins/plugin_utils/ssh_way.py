@@ -4,8 +4,10 @@
 
 """Connect through an SSH host, whose sshd reaches addresses that the controller has no route to.
 
-Ansible's own plugin logs in, with all of the inventory's settings for that host. ssh carries each connection through
-that login, and keeps it for a minute after its last use, for the next task.
+Ansible's own plugin logs in, with all of the inventory's settings for that host. ssh keeps that login for a minute
+after its last use, for the next task. Each connection has an ``ssh -W`` of its own through it. So no list of addresses
+is needed beforehand, and no forwarding outlives its connection. Libraries connect to a port of the loopback network,
+which takes connections of this process alone, and keep the server's name for its certificate.
 """
 
 from __future__ import annotations

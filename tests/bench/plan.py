@@ -44,7 +44,6 @@ kept of a node, KiB |
 {budgets}
 
 - *One service* is the time from its first task to the next service's. With one in the inventory there are five runs.
-  The first service of a run takes most of a second more than the others, since Ansible packs its modules then.
 - *Memory* is the peak of `ansible-playbook` with its workers (proportional set size, read once a second).
 - *Kept of a node* is the result of its check, as JSON.
 - Machine: {machine}. Local connections, 10 forks.

@@ -384,6 +384,10 @@ def _make_timelock_anew(lab: Lab) -> None:
     lab.timelock.start()
 
 
+IMPATIENT = {"timelock_timeout": 3}
+"""Each plan waits so long for a TimeLock that is lost."""
+
+
 def _lost(number: int) -> tuple[str, ...]:
     return "-e", "timelock_lost=true", "-e", f"timelock_highest_issued={number}"
 
@@ -402,6 +406,7 @@ def test_from_a_timelock_that_is_lost_a_service_goes_back_by_a_number_that_its_o
         services.load()
         above = _lose_timelock(own) + 2 * MARGIN
         services.nodes[1].kill()
+        services.set(**IMPATIENT)
 
         above_backup = services.store(service)[1] + 1
         reasons = services.refused(*_lost(above_backup), playbook="reverse.yml").reasons
@@ -410,7 +415,7 @@ def test_from_a_timelock_that_is_lost_a_service_goes_back_by_a_number_that_its_o
         found = services.refused(*_lost(above), "-e", "timelock_lost=false", playbook="reverse.yml").reasons
         assert any("timelock-unreachable" in reason for reason in found), found
 
-        services.set(timelock_accept_unproven="looked on every host")
+        services.set(**IMPATIENT, timelock_accept_unproven="looked on every host")
         run = services.play("reverse.yml", *_lost(above))
         assert run.ok, run.tail
         accepted = "accepted unproven: looked on every host; timelock_lost"
@@ -438,6 +443,7 @@ def test_no_number_has_to_be_named_where_timelock_is_lost_before_any_node_was_on
         with services.paused("begin-read_back") as run:
             _lose_timelock(own)
         assert not run.ok and "timelock-unreachable" in run.codes, run.tail
+        services.set(**IMPATIENT)
         (service,) = services.services
         backup = services.store(service)[1]
         file = tmp_path / "status.json"
@@ -468,6 +474,7 @@ def test_ways_back_from_a_lost_timelock_killed_past_each_effect_leave_what_the_n
         assert not run.ok and "reverse-timelock-lost" in run.codes, run.tail
         services.assert_migrated()
         above = _lose_timelock(own) + 2 * MARGIN
+        services.set(**IMPATIENT)
         *moments, end = moments_of(REVERSE_STEPS[REVERSE_STEPS.index("reverse_configure") :])
         for moment in moments:
             kill_at(services, "reverse.yml", moment, *_lost(above))
