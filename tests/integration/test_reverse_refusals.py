@@ -137,17 +137,18 @@ def test_one_that_uses_it_only_now_and_then_is_noticed_before_the_bound_is_live(
 
 @pytest.mark.long("cassandra")
 def test_one_that_is_idle_is_looked_for_until_it_takes_its_next_where_cassandra_does_not_show_it(lab, tmp_path):
-    """Another service may connect from the same address."""
-    taking = "Make the bound live, above all that TimeLock has given out"
+    """Another service may connect from the same address. The service goes on with TimeLock."""
+    looking = "Refuse while somebody uses the store, or takes timestamps of TimeLock"
     with fleet(lab, tmp_path, 1, stores=(CASSANDRA,)) as services:
         (service,) = services.services
         services.migrate()
         services.set(timelock_quiet_seconds=1, timelock_idle_seconds=60, timelock_kvs_known_clients=["192.0.2.7"])
-        moment = moment_of("before", "reverse_restore", taking)
+        moment = moment_of("before", "quiet_stop", looking)
         with contextlib.ExitStack() as ending, services.paused(moment, playbook="reverse.yml") as run:
-            ending.enter_context(_used(services, service, 3))
+            ending.enter_context(_used(services, service, 20))
         assert not run.ok and "timelock-not-quiet" in run.codes, run.tail
         assert services.store(service)[0] == INVALIDATED
+        services.assert_migrated()
         services.set(timelock_quiet_seconds=1, timelock_kvs_known_clients=["192.0.2.7"])
         again = services.play("reverse.yml")
         assert again.ok, again.tail
