@@ -71,7 +71,7 @@ def main() -> None:
     # Only what is needed is imported. Ansible finds what to pack by these statements.
     from ansible_collections.atlasdb.timelock.plugins.module_utils.node.module_base import run_operation
 
-    module = _load_params().get("module")
+    module = (_load_params() or {}).get("module")  # ansible-test has it return None
     if module == "node_info":
         from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.node_info import OPERATION
     elif module == "node_stage":
