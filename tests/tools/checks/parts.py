@@ -17,9 +17,9 @@ class Part(NamedTuple):
 
 
 PARTS = {
-    "faults": Part("rarer faults and refusals of each procedure, on PostgreSQL", 22),
-    "kills": Part("a run killed at each effect of each procedure", 22),
-    "cassandra": Part("the procedures on Cassandra, its clusters and its other versions", 18),
-    "hosts": Part("every service manager, faults of booted hosts, TimeLock's servers", 22),
-    "pairs": Part("each pair of the options that change the course of a run", 6),
+    "faults": Part("rarer faults and refusals of each procedure, on PostgreSQL", 16),
+    "kills": Part("a run killed at each effect of each procedure", 14),
+    "cassandra": Part("the procedures on Cassandra, its clusters and its other versions", 11),
+    "hosts": Part("every service manager, faults of booted hosts, TimeLock's servers", 15),
+    "pairs": Part("each pair of the options that change the course of a run", 8),
 }
