@@ -155,12 +155,17 @@ def test_a_held_service_is_stopped_again_only_if_its_manager_has_started_it_anew
 ):
     monkeypatch.setattr(PidCommand, "restarts_while_held", restarts)
     staged.hold()
+    pid = OWN if is_old else OTHER
     if not is_old:
         staged.end(OWN)
-        staged.start(OTHER, "java", str(staged.config), start=processes.Processes().now() + 1)
-        staged.names(OTHER)
-    assert refused(switch_in, staged).code == "node-still-running"
-    assert (staged.folder / "stopped").exists() == stopped
+        staged.start(pid, "java", str(staged.config), start=processes.Processes().now() + 1)
+        staged.names(pid)
+    node = staged.node(stop_command=f"rm -r {staged.root / str(pid)}", stop_timeout=60)
+    if stopped:
+        assert online.switch_in(node, RUN, True)
+    else:
+        assert refused(online.switch_in, node, RUN, True).code == "node-still-running"
+    assert (staged.root / str(pid)).exists() != stopped
 
 
 @pytest.mark.parametrize("what", ["staged", "kept", "source"])
