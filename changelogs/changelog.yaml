@@ -337,8 +337,7 @@ releases:
       - rehearse - the new playbook takes a service through a migration up to its
         point of no return, and puts it back. The plan uses the measured outage.
       minor_changes:
-      - A migration takes less time and processor. Ansible packs one module for the
-        nodes instead of four.
+      - A run packs one module for the nodes instead of four.
       - A configuration may have 4 MiB, a plan file 64 MiB, and a journal 256 MiB.
         A larger file is not read.
       - Each procedure has one task file that lists its steps, such as ``roles/timelock/tasks/migrate.yml``.

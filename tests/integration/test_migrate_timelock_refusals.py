@@ -77,7 +77,8 @@ def _nobody_leads(target: str, status: int, body: bytes) -> tuple[int, bytes]:
 def test_the_plan_refuses(one, alter, code):
     with proxies(one.lab.settings.timelock_urls, alter) as urls:
         codes, reasons = _refused_by_the_plan(one, *_servers(urls))
-    assert code in codes and urls[0] in reasons, reasons
+    # A majority is enough to refuse, and the deadline may cut off any one server's last answer.
+    assert code in codes and sum(url in reasons for url in urls) >= 2, reasons
 
 
 @pytest.mark.refuses("timelock-tls")
