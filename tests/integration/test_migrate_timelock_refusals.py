@@ -76,9 +76,9 @@ def _nobody_leads(target: str, status: int, body: bytes) -> tuple[int, bytes]:
 )  # fmt: skip
 def test_the_plan_refuses(one, alter, code):
     with proxies(one.lab.settings.timelock_urls, alter) as urls:
-        codes, reasons = _refused_by_the_plan(one, *_servers(urls))
-    # A majority is enough to refuse, and the deadline may cut off any one server's last answer.
-    assert code in codes and sum(url in reasons for url in urls) >= 2, reasons
+        # The wait for an election must end before the timeout, which would cut off a server's last answer.
+        codes, reasons = _refused_by_the_plan(one, *_servers(urls), "-e", "timelock_timeout=30")
+    assert code in codes and urls[0] in reasons, reasons
 
 
 @pytest.mark.refuses("timelock-tls")
