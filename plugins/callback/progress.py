@@ -208,7 +208,7 @@ class CallbackModule(CallbackBase):
         if action == "fleet_plan":
             self._planned.update(result.result.get("services") or {})
             lane.progress.planned(self._planned)
-        elif action == "debug":
+        elif action in ("debug", "say"):
             for told in result.result.get("results") or [result.result]:
                 self._debug(told)
 

@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Show what would be done
-  ansible.builtin.debug:
-    msg: >-
+  atlasdb.timelock.say:
+    lines: >-
       {{ timelock_first_plan | atlasdb.timelock.plan_lines(
          at_once=hostvars['localhost'].timelock_at_once, widest=hostvars['localhost'].timelock_widest,
          forks=ansible_forks, validate_certs=timelock_validate_certs | bool,

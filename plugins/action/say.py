@@ -1,0 +1,39 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Show lines to the operator, whichever callback prints the run."""
+
+from __future__ import annotations
+
+from ansible import constants
+from ansible.plugins.action import ActionBase
+from ansible.plugins.loader import callback_loader
+from ansible.utils.display import Display
+from ansible_collections.atlasdb.timelock.plugins.module_utils.printable import printable
+from ansible_collections.atlasdb.timelock.plugins.modules.say import ARGUMENT_SPEC
+
+
+class ActionModule(ActionBase):
+    """See the module's documentation."""
+
+    _requires_connection = False
+    _supports_async = False
+
+    def run(self, tmp: str | None = None, task_vars: dict | None = None) -> dict:
+        result = super().run(tmp, task_vars)
+        _validated, params = self.validate_argument_spec(ARGUMENT_SPEC)
+        result.update(changed=False, msg=params["lines"])
+        if not _prints_like_the_default_callback():
+            # Such a callback may print one JSON document, so it shows the result itself, as that of a debug task.
+            return {**result, "_ansible_verbose_always": True}
+        if params["lines"] and not self._task.no_log:
+            Display().display("\n".join(printable(part) for line in params["lines"] for part in line.split("\n")))
+        # With -v the callback would print the lines again.
+        return {**result, "_ansible_verbose_override": True}
+
+
+def _prints_like_the_default_callback() -> bool:
+    """Whether the run's callback is Ansible's default one or is derived from it, as AWX's is."""
+    callback = callback_loader.get(constants.DEFAULT_STDOUT_CALLBACK, class_only=True)
+    return any(vars(kind).get("CALLBACK_NAME") == "default" for kind in callback.__mro__)

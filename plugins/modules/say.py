@@ -1,0 +1,60 @@
+#!/usr/bin/python
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: say
+short_description: For the roles only. Show lines to the operator
+version_added: 0.4.0
+description:
+  - With Ansible's default callback, and those derived from it, prints the lines as they are, once, whatever
+    C(display_ok_hosts) says. Characters that a terminal would obey are shown as codes.
+  - Any other callback gets the lines as the message of M(ansible.builtin.debug).
+options:
+  lines:
+    description: The lines.
+    type: list
+    elements: str
+    required: true
+extends_documentation_fragment:
+  - atlasdb.timelock.attributes
+attributes:
+  check_mode:
+    support: full
+  diff_mode:
+    description: Nothing is changed.
+    support: none
+author:
+  - the atlasdb.timelock authors (!UNKNOWN)
+"""
+
+EXAMPLES = r"""
+- name: Show the table
+  atlasdb.timelock.say:
+    lines: "{{ table }}"
+  run_once: true
+"""
+
+RETURN = r"""
+msg:
+  description: The lines, as they were given.
+  returned: always
+  type: list
+  elements: str
+"""
+
+from ansible.module_utils.basic import AnsibleModule
+
+ARGUMENT_SPEC = {"lines": {"type": "list", "elements": "str", "required": True}}
+
+
+def main() -> None:
+    """Say that this file is documentation: the action of the same name does the work."""
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
+    module.fail_json(msg="atlasdb.timelock.say is an action, and runs from a playbook's task only.")
+
+
+if __name__ == "__main__":
+    main()
