@@ -15,6 +15,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.handov
     with_earlier,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.workflow import JOB, ended_well
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.last_words import note_verdict
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.run_reports import (
     report_now,
     write_of_killed,
@@ -37,9 +38,12 @@ class ActionModule(ActionBase):
             # An automation controller keeps these stats, while this machine's files vanish when the job ends.
             data = self._for_later_jobs(params, task_vars or {})
             result["ansible_stats"] = {"data": data, "per_host": False, "aggregate": False}
+        screen = params["verdict"].get("last_screen", []) if own else []
         try:
             if own:
+                note_verdict(screen)
                 told = summary(report_now(params) if self._task.check_mode else write_report(params))
+                note_verdict(screen and [f"The report of this run: {result['page']}", *screen])
                 data["timelock_run"] = with_earlier(told, (task_vars or {}).get("timelock_run"))
                 result["summary"] = told
             killed = [] if self._task.check_mode else write_of_killed(params["directory"])

@@ -6,12 +6,11 @@
 
 from __future__ import annotations
 
-from ansible import constants
 from ansible.plugins.action import ActionBase
-from ansible.plugins.loader import callback_loader
 from ansible.utils.display import Display
 from ansible_collections.atlasdb.timelock.plugins.module_utils.printable import printable
 from ansible_collections.atlasdb.timelock.plugins.modules.say import ARGUMENT_SPEC
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.last_words import prints_like_the_default_callback
 
 
 class ActionModule(ActionBase):
@@ -24,16 +23,10 @@ class ActionModule(ActionBase):
         result = super().run(tmp, task_vars)
         _validated, params = self.validate_argument_spec(ARGUMENT_SPEC)
         result.update(changed=False, msg=params["lines"])
-        if not _prints_like_the_default_callback():
+        if not prints_like_the_default_callback():
             # Such a callback may print one JSON document, so it shows the result itself, as that of a debug task.
             return {**result, "_ansible_verbose_always": True}
         if params["lines"] and not self._task.no_log:
             Display().display("\n".join(printable(part) for line in params["lines"] for part in line.split("\n")))
         # With -v the callback would print the lines again.
         return {**result, "_ansible_verbose_override": True}
-
-
-def _prints_like_the_default_callback() -> bool:
-    """Whether the run's callback is Ansible's default one or is derived from it, as AWX's is."""
-    callback = callback_loader.get(constants.DEFAULT_STDOUT_CALLBACK, class_only=True)
-    return any(vars(kind).get("CALLBACK_NAME") == "default" for kind in callback.__mro__)

@@ -10,9 +10,11 @@ import contextlib
 import hashlib
 import os
 import re
+import time
 from collections.abc import Mapping
 from datetime import datetime
 from functools import partial
+from math import ceil
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -30,6 +32,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import (
     document,
     expected,
     status,
+    steadiness,
     verdict,
     waves,
 )
@@ -333,7 +336,7 @@ def failed_services(facts, services, lost, wave=()):
     return sorted(failed)
 
 
-def run_verdict(plan, hostvars, journal_path, check_mode):
+def run_verdict(plan, hostvars, journal_path, check_mode, playbook="migrate.yml"):
     """How the run ended for each service."""
     voices = {name: _voice(service, hostvars) for name, service in plan["services"].items()}
     lines = []
@@ -341,7 +344,30 @@ def run_verdict(plan, hostvars, journal_path, check_mode):
     with contextlib.suppress(OSError):
         lines = journal.read(journal_path)
     times = ends_of(journal.by_service(lines), plan["services"], os.path.dirname(journal_path))
-    return verdict.verdict(plan, voices, times, check_mode, command_for)
+    terminal = verdict.Terminal(playbook, command_for, to_type)
+    return verdict.verdict(plan, voices, times, check_mode, _reading(plan, hostvars), terminal)
+
+
+def last_reading(plan: dict, hostvars: Mapping) -> dict:
+    """The ``nodes`` to read at the end of a run, and the ``seconds`` to wait before that."""
+    names = verdict.to_read_again(plan)
+    voices = {name: _voice(plan["services"][name], hostvars) for name in names}
+    seconds = steadiness.seconds_to_wait(voices, _steady_seconds(plan, names, hostvars), time.time())
+    return {"nodes": [node for name in names for node in plan["services"][name]["nodes"]], "seconds": ceil(seconds)}
+
+
+def _reading(plan: dict, hostvars: Mapping) -> verdict.Reading | None:
+    """The last reading, if this run has taken one. A service that it lacks could not be read."""
+    kept = hostvars["localhost"].get("timelock_last_reading") or {}
+    if kept.get("run_id") != plan["run_id"]:
+        return None
+    names = verdict.to_read_again(plan)
+    return verdict.Reading({name: kept["services"].get(name) for name in names}, _steady_seconds(plan, names, hostvars))
+
+
+def _steady_seconds(plan: dict, names: list, hostvars: Mapping) -> dict:
+    seen = as_seen_here(hostvars)
+    return {name: float(seen[plan["services"][name]["coordinator"]]["timelock_steady_seconds"]) for name in names}
 
 
 def _voice(service, hostvars):
@@ -396,6 +422,7 @@ class FilterModule:
             "called_as": called_as,
             "plan_lines": partial(plan_lines, to_type=to_type),
             "run_verdict": run_verdict,
+            "last_reading": last_reading,
             "fleet_status": fleet_status,
             "to_type": to_type,
             "run_document": run_document,

@@ -8,9 +8,9 @@ DOCUMENTATION:
   version_added: 0.1.0
   short_description: For the roles only. How a run ended for each service
   description:
-    - Returns the outcome of each service in a plan, with its numbers and times. The outcome and numbers come from the
-      service's coordinator. The times come from the run's journal.
-  positional: hostvars, journal_path, check_mode
+    - Returns the outcome of each service in a plan, with its numbers and times. The numbers come from the service's
+      coordinator, and the times from the run's journal. The last reading decides the outcome, and the next command.
+  positional: hostvars, journal_path, check_mode, playbook
   options:
     _input:
       description: The result of M(atlasdb.timelock.fleet_plan), with C(run_id) added.
@@ -28,10 +28,16 @@ DOCUMENTATION:
       description: Whether the run was in check mode.
       type: bool
       required: true
+    playbook:
+      description: The run's own playbook, with its options.
+      type: str
+      default: migrate.yml
+      version_added: 0.4.0
 EXAMPLES: |
   verdict: "{{ plan | atlasdb.timelock.run_verdict(hostvars, journal, ansible_check_mode) }}"
 RETURN:
   _value:
     description:
       - C(services) by name, C(lines) of text, C(not_migrated) (names) and C(run_id).
+      - C(failures) has the short lines on each failed service, and C(last_screen) those on the whole run.
     type: dict

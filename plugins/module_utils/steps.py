@@ -13,6 +13,7 @@ from collections.abc import Callable, Mapping
 from typing import NamedTuple
 
 from .operations import fence_steps as fence
+from .operations import first_wave_steps as first_wave
 from .operations import migrate_steps as migrate
 from .operations import put_back_steps as put_back
 from .operations import rehearsal_steps as rehearsal
@@ -74,9 +75,9 @@ STEPS = {
         "Make the bound live, above TimeLock", "Restore",
         (Task(reverse.reverse_restore, _RESTORE), Task(reverse.reverse_raise, _RESTORE), Task(fence.let_in, _LOGIN)),
     ),
-    "reverse_start_first": Step("Start one node", "Start one", (Task(reverse.reverse_start_first, None, FIRST),)),
+    "reverse_start_first": Step("Start the nodes", "Start", (Task(reverse.reverse_start_first, None, FIRST),)),
     "reverse_start_others": Step(
-        "Start the other nodes", "Start others", (Task(reverse.reverse_start_others, None, LATER),)
+        "See that all nodes serve", "All serve", (Task(reverse.reverse_start_others, None, FIRST),)
     ),
     "reverse_report": Step(
         "Open the store, and report", "Open, report",
@@ -100,6 +101,9 @@ STEPS = {
         (Task(put_back.give_up, _INVALIDATE), Task(put_back.unlock, _RECORD)),
     ),
     "prepare_back": Step("Prepare the rollback", "Prepare rollback"),
+    "steady": Step(
+        "See that the nodes stay up", "Stay up", (Task(first_wave.watch), Task(first_wave.steady, None, ALL))
+    ),
     PUT_BACK: Step(
         "Put back", "Put back", (Task(put_back.put_back, _RESTORE, ALL), Task(put_back.leave, _RECORD, ALL))
     ),
@@ -118,6 +122,9 @@ STARTS = (*put_back.FIRST_STARTS, "reverse_start_first", "start_as_before")
 TURN_BACK = "turn back"
 """The way back that a migration takes by itself, if its first node does not come to serve."""
 
+RENAME_BACK = "rename back"
+"""The rename to the old namespace that a rename takes by itself, if its first node does not come to serve."""
+
 BACK = ("reverse_configure", "reverse_restore", "reverse_start_first", "reverse_start_others", "reverse_report")
 
 WAYS = {
@@ -131,6 +138,10 @@ WAYS = {
     RENAME: (
         "prepare", "quiet_stop", "rename_read", "fast_forward", "rename_read_back", PUT_BACK, "restart_first",
         "restart_others", "rename_report",
+    ),
+    RENAME_BACK: (
+        "give_up", "prepare_back", "quiet_stop", "rename_read", "fast_forward", "rename_read_back", "restart_first",
+        "rename_report",
     ),
     NEW_LIST: ("prepare", "node_by_node", "list_report"),
     REHEARSE: ("prepare", "stop", "read", "try_hold", "start_as_before", "rehearsal_report"),

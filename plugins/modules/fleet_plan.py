@@ -231,6 +231,17 @@ options:
       - The service is refused if TimeLock still issues a timestamp for O(fresh_timestamps).
       - An empty string gives no number. It is accepted only if no node was ever on TimeLock.
     type: str
+  automatic:
+    description:
+      - Whether a failed run is rolling back by itself. The rollback then does without a TimeLock that is away, if no
+        node can have been on it.
+    type: bool
+    default: false
+    version_added: 0.4.0
+  own_run:
+    description: The run that asks, at its end. A lock that it still holds is in the way of no next command.
+    type: str
+    version_added: 0.4.0
   history_hours:
     description:
       - The number of past hours in which to check that the services' timestamps only increased. The check reads the
@@ -299,6 +310,16 @@ services:
     has_served:
       description: Whether a node is known to have served on TimeLock since the bound was last used.
       type: bool
+    node_states:
+      description: By node, its C(state) as it was read, whether it is C(held), and the C(cause) if it does not serve.
+      type: dict
+    next:
+      description: The playbook to C(do) next, the C(refusals) to fix before that, and what to run C(otherwise).
+      type: dict
+    rollback_needs:
+      description: What an administrator must do so that the store's replication bears a rollback.
+      type: list
+      elements: str
     down:
       description: Whether every node was looked at, and none serves.
       type: bool

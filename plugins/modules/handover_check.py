@@ -38,7 +38,7 @@ options:
         readings in O(plan) and O(expected). Uses O(plan) and O(starts) to see whether a node was already started.
         Returns RV(way).
       - V(left) - describes the state in which a failed service was left. Uses O(way) and the O(results) of putting
-        O(nodes) back. If the nodes are not put back, uses O(stops) and O(starts). Returns RV(words).
+        O(nodes) back. Uses O(stops) too. Returns RV(words).
       - V(one_way) - checks that the record in O(lock) shows no unfinished run in a direction other than O(direction).
       - V(retreat) - decides how to recover a service whose rollback or rename (see O(direction)) failed in
         O(step). Returns RV(way).
@@ -170,7 +170,7 @@ options:
     description: The RV(way) that the earlier check V(way) returned.
     type: str
   playbook:
-    description: The playbook of this run. V(left) tells the user to run it again.
+    description: The playbook of this run. It has no effect, since the verdict chooses the next command.
     type: str
     default: migrate.yml
   log:

@@ -32,7 +32,8 @@ options:
       - V(invalidate) - proves again that nobody uses the store, and invalidates it at TS
         (M(atlasdb.timelock.timestamp_invalidate)). Returns RV(proofs).
       - V(read_back) - reads store and TimeLock, and returns RV(handover).
-      - V(restart_first) - waits until the first node takes timestamps from TimeLock. Returns RV(fresh_timestamp).
+      - V(restart_first) - waits until the first node takes timestamps from TimeLock. Returns RV(fresh_timestamp)
+        and RV(hooks_undone).
       - V(let_migrate) - records that a client may invalidate the store itself. The conditions are the same as for
         V(invalidate). Returns RV(first_handover).
       - V(migrated) - waits until the client has invalidated the store, and takes timestamps from TimeLock. Returns
@@ -43,8 +44,8 @@ options:
       - V(reverse_restore) - checks that every node has its embedded configuration, and makes the bound live above the
         last timestamp of TimeLock (M(atlasdb.timelock.timestamp_restore)). Returns RV(bound) and RV(configured).
       - V(reverse_raise) - reads the bound back, and raises it if TimeLock has come close to it. Returns RV(bound),
-        RV(store) and RV(given_out).
-      - V(reverse_start_first) - waits until the first nodes take timestamps from the restored bound.
+        RV(set_to), RV(store) and RV(given_out).
+      - V(reverse_start_first) - waits until the nodes take timestamps from the restored bound.
       - V(reverse_start_others) - checks that every node serves. Returns RV(proofs) and RV(young).
       - V(reverse_open) - opens the store for a later migration.
       - V(reverse_report) - records the outcome, and releases the lock. Returns RV(epoch).
@@ -57,11 +58,13 @@ options:
       - V(rehearsal_report) - checks that every node serves, records the times, and releases the lock. Returns
         RV(epoch).
       - V(give_up) - invalidates the store in the place of a client that was to do so, and is held again.
-      - V(unlock) - releases the lock of a migration that rolls back. Returns RV(epoch).
+      - V(unlock) - releases the lock of a run that rolls back. Returns RV(epoch).
       - V(put_back) - decides how to recover a service after a failed step. Returns RV(way), RV(nodes) and
         RV(turns_back).
       - V(leave) - describes and records the state in which the failed service was left. Returns RV(words),
-        RV(as_it_was), RV(serving) and RV(turns_back).
+        RV(as_it_was) and RV(turns_back).
+      - V(watch) - waits until the nodes should have served for long enough.
+      - V(steady) - checks that every node serves still, and has not been restarted.
     type: str
     choices:
       - lock
@@ -95,6 +98,8 @@ options:
       - unlock
       - put_back
       - leave
+      - watch
+      - steady
     required: true
   known:
     description: What is known of the service, from P(atlasdb.timelock.known_so_far#filter).
@@ -170,6 +175,10 @@ options:
   chosen:
     description: The result of the step V(put_back).
     type: dict
+  released:
+    description: The result of the step that has released the lock.
+    type: dict
+    version_added: 0.4.0
   let_in:
     description: The result of M(atlasdb.timelock.kvs_login), if it was called to enable the old login again.
     type: dict
@@ -209,14 +218,27 @@ turn:
   returned: for O(step=turn)
   type: int
 turns_back:
-  description: Whether the migration rolls back by itself.
+  description: Whether the run rolls back by itself.
   returned: for O(step=put_back) and O(step=leave)
   type: bool
 serving:
-  description: The nodes that served when they were last seen; null if the service was not looked at.
+  description: Null. Only the run's last reading says which nodes serve.
   returned: for O(step=leave)
   type: list
   elements: str
+ended:
+  description: When the step ended, in seconds since 1970.
+  returned: always
+  type: float
+hooks_undone:
+  description: The first nodes whose tasks after the start have failed, each with the reason.
+  returned: for O(step=restart_first) and O(step=migrated)
+  type: list
+  elements: str
+set_to:
+  description: The bound that the rollback has set, in decimal digits. Nodes that run may have raised it since.
+  returned: for O(step=reverse_raise)
+  type: str
 epoch:
   description: The epoch of the lock.
   returned: where the lock is taken or given back
@@ -318,7 +340,7 @@ as_it_was:
   returned: for O(step=leave)
   type: bool
 words:
-  description: A message that describes the state in which the service was left.
+  description: A message that says what the run has done with the failed service.
   returned: for O(step=leave)
   type: str
 step:

@@ -18,6 +18,8 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.internal_variable
 
 NAME = "atlasdb.timelock"
 _PLAYBOOK = re.compile(r"(\w+)\.yml\b(.*)", re.DOTALL)
+_OF_A_PROCEDURE = re.compile(r"timelock_(rename_to|lost|highest_issued|rehearse_rolling)=\S*")
+"""The extra variables that a printed command has itself, if it needs them."""
 _ACCESS = {
     "remote_user": ("--user", "DEFAULT_REMOTE_USER"),
     "private_key_file": ("--private-key", "DEFAULT_PRIVATE_KEY_FILE"),
@@ -43,7 +45,10 @@ def command_for(do: str) -> str | None:
 
 def to_type(playbook: str, purpose: str) -> list[str]:
     """Two lines: one that begins with the ``purpose``, and the command for ``playbook``."""
-    values = any(not given.startswith("@") for given in context.CLIARGS.get("extra_vars") or ())
+    values = command_for(playbook) and any(
+        not (given.startswith("@") or _OF_A_PROCEDURE.fullmatch(given))
+        for given in context.CLIARGS.get("extra_vars") or ()
+    )
     return [f"{purpose}, type{', with the same -e as before' if values else ''}:", command_for(playbook) or playbook]
 
 

@@ -2,11 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The final message of a run that ends without a verdict: which services are down, since when, and what to type.
+"""The final message of a failed run, below Ansible's recap: how its services are, and what to type.
 
-Ansible loads a playbook's actions in its main process, then forks a worker for each task. A worker that writes to a
-journal notes the path in shared memory. When the main process exits after Ctrl-C or an error of its own, it reads the
-journal and writes the report. A killed process does neither, and the next ``status.yml`` writes its report.
+Ansible loads a playbook's actions in its main process, then forks a worker for each task. A worker notes in shared
+memory the path of the journal that it writes to, and later the verdict's last screen, which the main process prints
+when it exits. After Ctrl-C or an error of its own there is no verdict, so it reads the journal and writes the report. A
+killed process does neither, and the next ``status.yml`` writes its report.
 """
 
 from __future__ import annotations
@@ -18,6 +19,7 @@ import mmap
 import os
 
 from ansible import constants
+from ansible.plugins.loader import callback_loader
 from ansible.utils.display import Display
 from ansible_collections.atlasdb.timelock.plugins.module_utils import journal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.printable import printable
@@ -25,26 +27,36 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.report.outcome im
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.command_line import command_for, to_type
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.run_reports import write_from_journal
 
-_NOTE = mmap.mmap(-1, 8192)
+_NOTE = mmap.mmap(-1, 1 << 16)
 
 
 def note(path: str, playbook: str) -> None:
     """Remember the journal's ``path``, and the playbook that resumes its run, such as ``migrate.yml``."""
-    text = json.dumps([path, playbook]).encode()
+    _remember({"journal": path, "playbook": playbook})
+
+
+def note_verdict(screen: list[str]) -> None:
+    """Remember that the run has a verdict, and the ``screen`` that is to be its last one; empty if it ended well."""
+    _remember({"screen": screen})
+
+
+def _remember(noted: dict) -> None:
+    text = json.dumps(noted).encode() + b"\0"
     if len(text) <= len(_NOTE):
-        _NOTE[:] = text.ljust(len(_NOTE), b"\0")
+        _NOTE[: len(text)] = text
 
 
 @atexit.register
 def _say() -> None:
-    noted = _NOTE[:].rstrip(b"\0")
-    if not noted:
-        return
-    path, playbook = json.loads(noted)
-    path = os.path.expanduser(os.path.expandvars(path))
-    # If the report exists, the verdict has already printed all this.
-    if os.path.exists(f"{os.path.splitext(path)[0]}.json"):
-        return
+    noted = json.loads(_NOTE[: _NOTE.find(b"\0", 0)] or b"{}")
+    if "journal" in noted:
+        _say_without_verdict(os.path.expanduser(os.path.expandvars(noted["journal"])), noted["playbook"])
+    # Another callback has shown the verdict in its own way, which may be one JSON document.
+    elif noted.get("screen") and prints_like_the_default_callback():
+        Display().display("\n".join(noted["screen"]), color=constants.COLOR_ERROR)
+
+
+def _say_without_verdict(path: str, playbook: str) -> None:
     try:
         lines = journal.read(path)
     except OSError:
@@ -66,15 +78,21 @@ def _say() -> None:
 def last_words(lines: list, playbook: str) -> list[str]:
     """The final message for a run with the journal ``lines``; empty if the run left no node down."""
     said = [
-        f"{name}: down, or held, since {_time(left['since'])}: {', '.join(left['nodes'])}."
+        f"{name}: told to stop, and not seen to serve since {_time(left['since'])}: {', '.join(left['nodes'])}."
         for name, left in left_down(lines).items()
     ]
     if not said:
         return []
-    # A migration that has begun its own way back goes on by another playbook.
+    # A run that has begun its own rollback goes on by another command.
     if any(line.get("step") == "prepare_back" for line in lines):
         playbook = "status.yml"
     return ["The run has ended in the middle, and put nothing back.", *said, *to_type(playbook, "To go on")]
+
+
+def prints_like_the_default_callback() -> bool:
+    """Whether the run's callback is Ansible's default one or is derived from it, as AWX's is."""
+    callback = callback_loader.get(constants.DEFAULT_STDOUT_CALLBACK, class_only=True)
+    return any(vars(kind).get("CALLBACK_NAME") == "default" for kind in callback.__mro__)
 
 
 def _time(since: str | None) -> str:

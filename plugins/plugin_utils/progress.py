@@ -75,6 +75,8 @@ OF_A_STEP = {
     "unlock": WAITS["handover_record"],
     "put_back": WAITS["timestamp_info"],
     "leave": WAITS["handover_record"],
+    "watch": ("the nodes to have served for long enough", ("timelock_steady_seconds",)),
+    "steady": ("a check of what the nodes have said", ()),
 }
 """The longest wait in each step of handover_step, as in WAITS."""
 

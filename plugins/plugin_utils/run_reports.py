@@ -15,6 +15,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.handov
     report_of,
     write,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.verdict import Terminal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.printable import printable
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.folder import without_report
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.killed import is_over, told_by
@@ -26,7 +27,6 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.report_page.page 
 def report_now(params: dict) -> dict:
     """The report as a document. Raises OSError."""
     by = made_by()
-    params = {**params, "command": command_for(params["playbook"])}
     return report_of(params, now(), {**by, "user": params.get("of") or by["user"]})
 
 
@@ -56,7 +56,7 @@ def _lines(path: str) -> list:
 
 def write_from_journal(directory: str, lines: list) -> str | None:
     """Write a report from the journal ``lines`` alone, if they suffice, and return its page's path. Raises OSError."""
-    told = told_by(lines)
+    told = told_by(lines, Terminal(command_for=command_for))
     if told is None:
         return None
     params = {"directory": directory, **told}

@@ -12,6 +12,7 @@ import itertools
 import json
 import os
 import re
+import shlex
 import signal
 import sqlite3
 import subprocess
@@ -183,6 +184,17 @@ class Run:
         """How every service ended."""
         return [line for line in self.said("Say how every service ended") if not line.startswith("The report ")]
 
+    @property
+    def last_screen(self) -> list[str]:
+        """What a terminal shows when the run has ended."""
+        return self.output.splitlines()[-25:]
+
+    @property
+    def commands(self) -> list[str]:
+        """The commands below the recap."""
+        below = self.output.rpartition("PLAY RECAP")[2].splitlines()
+        return [line.strip() for before, line in itertools.pairwise(below) if re.search(r", type\b.*:$", before)]
+
     def begun(self) -> list[str]:
         """The steps in which a host had anything to do."""
         begun, step = set(), None
@@ -240,6 +252,8 @@ class Fleet:
         everything["vars"]["timelock_kvs_known_clients"] = self._others()
         # The lab's nodes take a timestamp every few seconds.
         everything["vars"]["timelock_idle_seconds"] = 1
+        # Tests of these waits ask for them.
+        everything["vars"].update(timelock_steady_seconds=0, timelock_store_timeout=2, atlasdb_start_timeout=60)
         change(everything)
         self.inventory.write_text(yaml.safe_dump({"all": everything}, sort_keys=False))
 
@@ -274,6 +288,11 @@ class Fleet:
 
     def play(self, playbook: str, *arguments: str, **settings: str) -> Run:
         return self.begin(playbook, *arguments, **settings).wait()
+
+    def type(self, command: str) -> Run:
+        """Run a command as it was printed."""
+        _program, _option, _inventory, playbook, *arguments = shlex.split(command)
+        return self.play(Path(playbook).name, *arguments)
 
     @contextlib.contextmanager
     def paused(self, moment: str, *arguments: str, playbook: str = "migrate.yml") -> Iterator[Run]:

@@ -43,7 +43,8 @@ def render(
     hosts = cassandra_hosts(services, cassandra or {})
     if hosts:
         children["cassandra_nodes"] = {"hosts": hosts}
-    document = {"all": {"vars": local | timelock, "children": children}}
+    # The lab's nodes are no JVMs: one that is to die does so within seconds.
+    document = {"all": {"vars": local | timelock | {"timelock_steady_seconds": 4}, "children": children}}
     return "# written by the lab\n" + yaml.safe_dump(document, sort_keys=False)
 
 

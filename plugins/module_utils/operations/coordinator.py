@@ -19,6 +19,9 @@ Run = Callable[[str, Result, Optional[str]], Result]
 """Runs a module with its arguments, and returns its result. The third argument is the step that the journal names, if
 that is not the current one."""
 
+STORE_AWAY = "kvs-unreachable"
+_FIRST_PAUSE_SECONDS, _LAST_PAUSE_SECONDS = 0.5, 2.0
+
 
 class Failed(Exception):
     """An operation of the step has failed, with this result."""
@@ -29,11 +32,15 @@ class Failed(Exception):
 
 
 class Do:
-    """Runs a step's checks of the store and of TimeLock, and its one ``effect``. Each writes to the journal."""
+    """Runs a step's checks of the store and of TimeLock, and its one ``effect``. Each writes to the journal.
 
-    def __init__(self, run: Run, effect: str | None) -> None:
+    A store that is away is waited for, for ``patience`` seconds in all.
+    """
+
+    def __init__(self, run: Run, effect: str | None, patience: float = 0.0) -> None:
         self._run = run
         self._effect = effect
+        self._patience = patience
         self.part_of: str | None = None
         self.changed = False
         self.diffs: list[Result] = []
@@ -42,7 +49,7 @@ class Do:
         """The module's result. A failure raises Failed, unless the module ``may_fail``."""
         if module in EFFECTS and module != self._effect:
             raise ValueError(f"{module} is not the effect of this step")
-        came = self._run(module, {name: one for name, one in arguments.items() if one is not None}, self.part_of)
+        came = self._patiently(module, {name: one for name, one in arguments.items() if one is not None})
         if came.get("failed") or came.get("unreachable"):
             if may_fail:
                 return came
@@ -50,6 +57,20 @@ class Do:
         self.changed = self.changed or bool(came.get("changed"))
         self.diffs += [came["diff"]] if came.get("diff") else []
         return came
+
+    def _patiently(self, module: str, arguments: Result) -> Result:
+        """Each effect reads first and is conditional, so it may be repeated. A lost answer stays unknown till then."""
+        lost: Result = {}
+        pause = _FIRST_PAUSE_SECONDS
+        while True:
+            began = time.monotonic()
+            came = self._run(module, arguments, self.part_of)
+            if came.get("code") != STORE_AWAY or self._patience <= 0:
+                return {**came, **lost} if came.get("failed") else came
+            lost = {"fate_unknown": True} if came.get("fate_unknown") else lost
+            self._patience -= time.monotonic() - began + pause
+            time.sleep(pause)
+            pause = min(2 * pause, _LAST_PAUSE_SECONDS)
 
     @contextmanager
     def as_part_of(self, step: str) -> Iterator[None]:

@@ -82,6 +82,7 @@ ARGUMENT_SPEC = {
     "host_looks": HOST_LOOKS,
     "known_clients": KNOWN_CLIENTS,
     "take_over": {"type": "str"},
+    "own_run": {"type": "str"},
     "kept": {"type": "dict"},
     "skip_refused": {"type": "bool", "default": False},
     "server_version": {"type": "str"},
@@ -91,6 +92,7 @@ ARGUMENT_SPEC = {
     "rename_to": {"type": "str"},
     "rehearsal": {"type": "str", "choices": [WHOLE, ROLLING]},
     "highest_issued": {"type": "str"},
+    "automatic": {"type": "bool", "default": False},
     "history_hours": {"type": "int", "default": 0},
     **TIMELOCK,
 }
@@ -111,7 +113,7 @@ def fleet_plan(params: dict, check_mode: bool) -> dict:
         "playing": params["playing"],
         "servers": params["servers"],
         "take_over": params["take_over"],
-        "holder_gone": holder_gone,
+        "holder_gone": lambda holder: holder["run_id"] == params["own_run"] or holder_gone(holder),
         "is_young": is_young,
         "known_clients": params["known_clients"],
         "kept": params["kept"],
@@ -122,6 +124,7 @@ def fleet_plan(params: dict, check_mode: bool) -> dict:
         "rename_to": params["rename_to"],
         "rehearsal": params["rehearsal"],
         "highest_issued": params["highest_issued"],
+        "is_automatic": params["automatic"],
         "resolve": lru_cache(maxsize=None)(taken().addresses_of),
     }
     shared = any(view.get("view", {}).get("kind", STORE) != STORE for view in stores.values())

@@ -62,8 +62,8 @@ def _way(plan: ServicePlan, params: dict) -> dict:
 
 
 def _left(_plan: ServicePlan, params: dict) -> dict:
-    results = (params[key] for key in ("stops", "results", "starts"))
-    return failed_service.left(params["way"], params["playbook"], params["nodes"], *results)._asdict()
+    results = (params[key] for key in ("stops", "results"))
+    return failed_service.left(params["way"], params["nodes"], *results)._asdict()
 
 
 def _retreat(plan: ServicePlan, params: dict) -> dict:

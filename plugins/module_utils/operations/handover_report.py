@@ -42,7 +42,7 @@ def file_of(params: dict, ending: str) -> str:
 def report_of(params: dict, made: str, by: dict) -> dict:
     """The report as a document; ``made`` and ``by`` as in ``document``. Raises OSError.
 
-    ``ended`` defaults to now, unless ``params`` has it. ``command`` in ``params`` resumes a failed service.
+    ``ended`` defaults to now, unless ``params`` has it.
     """
     lines = journal.by_service(journal.read(file_of(params, "jsonl")))
     plan = params["plan"]
@@ -50,10 +50,12 @@ def report_of(params: dict, made: str, by: dict) -> dict:
     ends = {}
     for name, end in params["verdict"]["services"].items():
         told = {**end, **ended[name], **history(lines[name], name)}
+        # The journal ends before the last reading.
+        told["outcome"] = FAILED if end["outcome"] == FAILED else told["outcome"]
         ends[name] = {**told, "unchecked": unchecked(plan["services"][name], told, plan["servers"], params)}
     told = {key: params[key] for key in ("playbook", "server_version")}
     told["ended"] = params.get("ended") or made
-    told["command"] = params.get("command") if any(end["outcome"] == FAILED for end in ends.values()) else None
+    told["command"] = next((end.get("command") for end in ends.values() if end["outcome"] == FAILED), None)
     return {**document(REPORT, plan, made, by, ends), **told}
 
 

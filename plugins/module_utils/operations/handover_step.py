@@ -6,11 +6,12 @@
 
 from __future__ import annotations
 
+import time
 import traceback
 
 from ..refusal import Refusal
 from ..steps import TASKS
-from .coordinator import Do, Failed, Run
+from .coordinator import STORE_AWAY, Do, Failed, Run
 from .step_records import OF_NODES, OF_STEPS, Given, Result, Seen
 
 ARGUMENT_SPEC = {
@@ -27,10 +28,12 @@ def handover_step(options: Result, run: Run) -> Result:
     What was seen before a failure is returned too: it decides what happens to the service.
     """
     task, seen = TASKS[options["step"]], Seen()
-    do = Do(run, task.effect)
+    given = Given.of(options)
+    # A step that has failed for want of the store has waited for it already.
+    do = Do(run, task.effect, 0.0 if given.failure.code == STORE_AWAY else given.known.store_timeout)
     failure: Result = {}
     try:
-        task.take(do, Given.of(options), seen)
+        task.take(do, given, seen)
     except Failed as failed:
         failure = failed.result
     except Refusal as refusal:
@@ -38,5 +41,5 @@ def handover_step(options: Result, run: Run) -> Result:
     except Exception as error:
         # It has no code, so the outcome counts as unknown.
         failure = {"failed": True, "msg": f"{options['step']}: {error}", "exception": traceback.format_exc()}
-    more = {"step": do.part_of, "diff": do.diffs}
+    more = {"step": do.part_of, "diff": do.diffs, "ended": time.time()}
     return {**vars(seen), **failure, "changed": do.changed, **{key: value for key, value in more.items() if value}}

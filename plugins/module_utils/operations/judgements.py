@@ -56,7 +56,14 @@ def require_timelock_above(plan: ServicePlan, fresh: int) -> None:
 
 
 def proofs_of_nodes(nodes: Sequence[str], results: Sequence[Result]) -> list[Result]:
-    """Require that a task has succeeded on every node, and return the proofs that it took."""
+    """Require that a task and its hook have succeeded on every node, and return the proofs that it took."""
+    require_succeeded(nodes, results)
+    require_hooks_done(hooks_undone(nodes, results))
+    return [proof for result in results for proof in result.get("proofs") or []]
+
+
+def require_succeeded(nodes: Sequence[str], results: Sequence[Result]) -> None:
+    """Refuse unless a task has succeeded on every node."""
     if len(results) != len(nodes):
         raise Refusal(
             "node-lost",
@@ -73,10 +80,17 @@ def proofs_of_nodes(nodes: Sequence[str], results: Sequence[Result]) -> list[Res
             if result.get("code") in CODES:
                 raise Refusal(result["code"], f"{node}: {result['found']}", result["do"])
             raise Refusal("node-lost", f"{node} failed: {result.get('msg', 'no reason given')}.", do_for(result, AGAIN))
-    not_done = [undone for undone in map(hook_undone, nodes, results) if undone]
-    if not_done:
-        raise Refusal("hook-failed", f"atlasdb_after_start_tasks failed on {'; '.join(not_done)}.")
-    return [proof for result in results for proof in result.get("proofs") or []]
+
+
+def hooks_undone(nodes: Sequence[str], starts: Sequence[Result]) -> list[str]:
+    """The nodes whose tasks after the start have failed, each with the reason."""
+    return [undone for undone in map(hook_undone, nodes, starts) if undone]
+
+
+def require_hooks_done(undone: Sequence[str]) -> None:
+    """Refuse if there are nodes whose tasks after the start are ``undone``."""
+    if undone:
+        raise Refusal("hook-failed", f"atlasdb_after_start_tasks failed on {'; '.join(undone)}.")
 
 
 def require_moved(node: str, moved: bool, timelock: Result) -> None:

@@ -82,6 +82,7 @@ def _intent(known: Known) -> Result:
         "rehearsal": plan.rehearsal,
         "rename_to": known.namespace if known.direction == RENAME else None,
         "renamed_from": plan.renamed_from,
+        "renames_back": plan.renames_back,
         "highest_issued": plan.highest_issued,
         "highest_proved": plan.highest_proved,
         **claimed,
@@ -168,9 +169,13 @@ def see_handed_over(do: Do, given: Given, seen: Seen) -> Result:
 
 
 def restart_first(do: Do, given: Given, seen: Seen) -> None:
-    """Refuse to start the other nodes unless the first one serves, and takes timestamps from TimeLock."""
+    """Refuse to start the other nodes unless the first one serves, and takes timestamps from TimeLock.
+
+    A hook that has failed keeps no other node down, so the last step judges ``hooks_undone``.
+    """
     known, before = given.known, given.read_back
-    judgements.proofs_of_nodes(known.first_nodes, given.started)
+    judgements.require_succeeded(known.first_nodes, given.started)
+    seen.hooks_undone = judgements.hooks_undone(known.first_nodes, given.started)
     fresh = ask_timelock(do, known, moved_since={"fresh_timestamp": before.fresh_timestamp, "leader": before.leader})
     seen.fresh_timestamp, seen.store = fresh["fresh_timestamp"], before.store
     judgements.require_moved(known.first_nodes[0], fresh["moved"], fresh)
@@ -213,14 +218,21 @@ def migrated(do: Do, given: Given, seen: Seen) -> None:
 
 def report(do: Do, given: Given, seen: Seen) -> None:
     """Require that all other nodes serve too, then record the outcome and release the lock."""
-    known, serving = given.known, given.serving
+    later = given.known.later_nodes
     with do.as_part_of("restart_others"):
-        judgements.proofs_of_nodes(known.later_nodes, given.started)
+        judgements.require_succeeded(later, given.started)
+        judgements.require_hooks_done([*given.serving.hooks_undone, *judgements.hooks_undone(later, given.started)])
+    seen.epoch = record_end(do, given, given.serving)["epoch"]
+
+
+def record_end(do: Do, given: Given, last: Seen, may_fail: bool = False) -> Result:
+    """Write down that the migration or rename is over, and release the lock. ``last`` has read store and TimeLock."""
+    known = given.known
     renamed = {"outcome": "renamed", "namespace": known.namespace}
     migrated_now = {"outcome": "migrated", "own_migration": False, "repair": None}
     end = {
         "unfinished": False,
         **(renamed if given.plan.todo == RENAME else migrated_now),
-        "numbers": {"fresh": str(serving.fresh_timestamp)},
+        "numbers": {"fresh": str(last.fresh_timestamp)},
     }
-    seen.epoch = write_down(do, known, "released", kvs_identity=serving.store["identity"], changes=end)["epoch"]
+    return write_down(do, known, "released", may_fail=may_fail, kvs_identity=last.store["identity"], changes=end)

@@ -9,11 +9,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ..bound import ACTIVE
-from ..planning.facts import MIGRATE, NEW_LIST
+from ..planning.facts import MIGRATE, NEW_LIST, RENAME
+from ..planning.reverse import AWAY
 from . import failed_service
 from .coordinator import Do, ask_timelock, of_run, read_store, write_down
 from .judgements import way_by_store
-from .migrate_steps import invalidate
+from .migrate_steps import invalidate, record_end
 from .reverse_checks import retreat
 from .step_records import Given, Result, Seen
 
@@ -36,16 +37,22 @@ def put_back(do: Do, given: Given, seen: Seen) -> None:
     else:
         way = retreat(given.plan, lock, given.failure.step, direction)
     seen.way, seen.nodes = way, _put_back(given) if way == "back" else []
-    seen.turns_back = way in ("forward", "itself") and _turns_back(given)
+    seen.turns_back = way in ("forward", "itself", "half_renamed") and _turns_back(given)
 
 
 def _turns_back(given: Given) -> bool:
-    """Whether the first nodes were tried on TimeLock, none serves there, and none has served there before.
+    """Whether the run takes the service back by itself: no node has come to serve where it was to go.
 
-    A node that does not answer cannot be proved gone.
+    Either the first nodes were tried there, or TimeLock went away before that. A node that does not answer cannot be
+    proved gone.
     """
-    known, failure = given.known, given.failure
-    if not known.reverse_on_failure or failure.step not in FIRST_STARTS or given.plan.has_served:
+    known, failure, plan = given.known, given.failure, given.plan
+    if not known.reverse_on_failure or (plan.renames_back if known.direction == RENAME else plan.has_served):
+        return False
+    if failure.step not in FIRST_STARTS:
+        return failure.step == "read_back" and failure.code in AWAY
+    # Only a rename that has given a node the new namespace can be undone.
+    if known.direction == RENAME and not any("started" in start for start in given.started):
         return False
     failed = [start.get("failed") for start in given.started[: len(known.first_nodes)]]
     # If none has failed, the code means that the namespace does not move.
@@ -63,7 +70,7 @@ def give_up(do: Do, given: Given, seen: Seen) -> None:
 
 
 def unlock(do: Do, given: Given, seen: Seen) -> None:
-    """Release the lock of the migration. The way back takes it with a new epoch, which ends any late start."""
+    """Release the lock of the failed run. The rollback takes it with a new epoch, which ends any late start."""
     seen.epoch = write_down(do, given.known, "released")["epoch"]
 
 
@@ -106,14 +113,15 @@ def leave(do: Do, given: Given, seen: Seen) -> None:
     """Say how the service was left, and write it down; give the lock back where the service is as it was."""
     known, chosen = given.known, given.chosen
     way = "shut_out" if given.let_in.get("failed") else chosen.way
-    results = given.put_back if way == "back" else given.configured
-    left = failed_service.left(way, known.playbook, known.nodes, given.stopped, results, given.started)
+    left = failed_service.left(way, known.nodes, given.stopped, given.put_back)
     seen.way, seen.as_it_was, seen.words = left
-    seen.serving, seen.turns_back = failed_service.serving(given), chosen.turns_back
+    seen.serving, seen.turns_back = None, chosen.turns_back
     if known.direction == NEW_LIST:
         if way == "back":
-            seen.words = failed_service.of_turns(known, seen.serving, left.words)
             write_down(do, known, "released", may_fail=True)
+    elif way == "half_renamed" and not chosen.turns_back and _all_are_switched(given):
+        record_end(do, given, given.read_back, may_fail=True)
+        seen.words = f"every node has the namespace {known.namespace}"
     elif chosen.way in _WRITTEN_DOWN or (known.direction != MIGRATE and chosen.way != "untouched"):
         changes = {"unfinished": not left.as_it_was, "outcome": left.words}
         written = write_down(do, known, "released" if left.as_it_was else "noted", may_fail=True, changes=changes)
@@ -121,9 +129,21 @@ def leave(do: Do, given: Given, seen: Seen) -> None:
             seen.code, seen.words, seen.turns_back = written["code"], f"{written['code']}: {_TAKEN_OVER}", False
 
 
+def _all_are_switched(given: Given) -> bool:
+    """Whether every node of a rename has its new file, and lacks at most its health.
+
+    Such a rename is over. That lets a node be started, or the service be rolled back, without another rename.
+    """
+    return given.failure.code in _NOT_SERVING and all(
+        start.get("code") in _NOT_SERVING if start.get("failed") else start.get("proof") or start.get("fresh_timestamp")
+        for start in given.started
+    )
+
+
+_NOT_SERVING = ("node-unhealthy", "node-not-on-timelock")
+
 _TAKEN_OVER = (
-    "the store is invalidated, and this run has lost its lock. Another run may have started the nodes, so stop nothing."
-    " Run status.yml"
+    "the store is invalidated, and this run has lost its lock. Another run may have started the nodes, so stop nothing"
 )
 
 _WRITTEN_DOWN = ("back", "forward")

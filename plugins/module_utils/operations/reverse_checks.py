@@ -124,9 +124,9 @@ _STOP_FIRST = (
 )
 
 
-def require_use(node: str, store: Result, before: Result) -> None:
-    """Raise a Refusal if the first ``node`` has taken no block above the bound that the store had ``before``."""
+def require_use(node: str, store: Result, set_to: int) -> None:
+    """Raise a Refusal if the first ``node`` has taken no block above the bound that the rollback has ``set_to``."""
     require_answer(store, "bound", "kvs-unreachable")
-    if store["bound"] is None or int(store["bound"]) <= int(before["bound"]):
+    if store["bound"] is None or int(store["bound"]) <= set_to:
         found = f"{node} serves, but it takes no timestamps from its store: the bound stays at {store['bound']}."
         raise Refusal("node-unhealthy", found, "Read the node's log and fix the cause, then run reverse.yml again.")

@@ -89,11 +89,13 @@ def reverse_raise(do: Do, given: Given, seen: Seen) -> None:
     fresh = _ask_left(do, given.known)
     seen.fresh_timestamp = fresh["fresh_timestamp"] if fresh else None
     seen.given_out = str(_given_out(given.known, fresh))
-    raise_to = _read_back(do, given, seen, str(given.restored.bound), raised=False)
+    seen.set_to = str(given.restored.bound)
+    raise_to = _read_back(do, given, seen, seen.set_to, raised=False)
     if raise_to is not None:
         guarded, configured = seen.store["guarded"], given.restored.configured
         raised = _restore(do, given, configured, fresh, at_least=str(raise_to), guarded=guarded, raise_only=not guarded)
-        _read_back(do, given, seen, raised["bound"], raised=True)
+        seen.set_to = str(raised["bound"])
+        _read_back(do, given, seen, seen.set_to, raised=True)
         seen.accepted_unproven = raised["accepted_unproven"]
     seen.bound = str(seen.store["bound"])
 
@@ -117,24 +119,22 @@ def _read_back(do: Do, given: Given, seen: Seen, restored: int | str, raised: bo
 
 
 def reverse_start_first(do: Do, given: Given, seen: Seen) -> None:
-    """Refuse to start the other nodes unless the first ones serve, and take timestamps from the bound."""
+    """Require that every node serves, and that they take timestamps from the bound."""
     known = given.known
-    seen.proofs = proofs_of_nodes(known.first_nodes, given.started)
+    seen.proofs = proofs_of_nodes(known.nodes, given.started)
     # Nodes that an earlier run has started have already taken their block of timestamps.
     if not given.plan.live:
-        before = given.read_back.store
-        store = await_store(do, known, lambda now: now["bound"] != before["bound"])
-        reverse_checks.require_use(known.first_nodes[0], store, before)
+        # A watchdog may have started them before the bound was read back.
+        set_to = int(given.read_back.set_to)
+        reverse_checks.require_use(known.nodes[0], await_store(do, known, lambda now: now["bound"] != set_to), set_to)
 
 
 def reverse_start_others(do: Do, given: Given, seen: Seen) -> None:
-    """Require that the remaining nodes serve, or all nodes if none was seen ``serving`` before.
+    """Require that every node serves. ``young`` says whether these proofs will still count when the store is opened.
 
-    ``young`` says whether these proofs will still count when they are used to open the store. The first nodes' proofs
-    are old if the last nodes were slow to start.
+    The proof of a node that started quickly is old if another one was slow.
     """
-    nodes = given.known.later_nodes if given.serving else given.plan.nodes
-    seen.proofs = [*given.serving.proofs, *proofs_of_nodes(nodes, given.started)]
+    seen.proofs = proofs_of_nodes(given.known.nodes, given.started)
     seen.young = are_young(seen.proofs, given.known.max_proof_age)
 
 

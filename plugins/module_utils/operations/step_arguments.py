@@ -10,7 +10,8 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from ..cluster_sessions import HOSTS, STORE
 from ..planning.client_migration import AUTOMATED
-from ..planning.facts import MIGRATE, REHEARSE, ROLLING, Node
+from ..planning.facts import MIGRATE, REHEARSE, RENAME, ROLLING, Node
+from ..planning.node_state import NodeState
 from ..pooler_sessions import GROUP as POOLERS
 from ..proofs import age
 from ..refusal import Refusal
@@ -29,6 +30,7 @@ _OF_COORDINATOR = {
     "failure": "timelock_failure",
     "chosen": "timelock_chosen",
     "let_in": "timelock_let_in",
+    "released": "timelock_released",
 }
 """For each option of handover_step, the variable in which the role keeps it."""
 
@@ -92,9 +94,13 @@ def _plan(settings: Mapping, coordinator: Mapping) -> Mapping:
 
 
 def _first_nodes(settings: Mapping, plan: Mapping) -> Sequence[str]:
-    """One node starts first, or as many as elect a leader. A client that migrates itself always starts alone."""
+    """One node starts first, to try the new configuration. A client that migrates itself always starts alone.
+
+    All start together in a rollback, and where a node has served so before: one that fails keeps no other down.
+    """
     migrates_itself = settings.get("direction") == MIGRATE and settings.get("way") == AUTOMATED
-    if settings.get("start_together") and not migrates_itself:
+    is_tried = plan.get("resuming") and (plan["renamed"] if plan["todo"] == RENAME else plan["has_served"])
+    if (settings.get("start_together") or is_tried or plan.get("renames_back")) and not migrates_itself:
         return settings["nodes"]
     return plan.get("start_first") or settings["nodes"][:1]
 
@@ -107,7 +113,9 @@ def _session_rules(settings: Mapping, plan: Mapping, seen: Sequence[str]) -> dic
     # On the store's hosts, a forgotten client at the address of another service counts as that service.
     kind, pooled = settings["view"]["kind"], settings["view"].get("pooler", {}).get("idle")
     shows_all = (kind == STORE and not pooled) or (kind == HOSTS and not settings["other_clients"])
-    may_miss_clients = all_are_down and not (all_were_seen and shows_all)
+    # The way to the store may have changed since a finished run saw the nodes there.
+    is_shown = plan["resuming"] or any(proof["sessions"] for proof in plan["proofs"].values())
+    may_miss_clients = all_are_down and not (all_were_seen and shows_all and is_shown)
     return {
         "all_are_down": all_are_down,
         "all_were_seen": all_were_seen,
@@ -157,7 +165,7 @@ def _sight(variables: Mapping) -> dict:
         return dict(seen)
     node = Node.of({"name": "", "look": {"probe": seen, "ports": variables["atlasdb_look"]["ports"]}})
     state = seen["health"]["detail"] if node.running and node.healthy is False else seen["manager_state"]
-    return {"serves": node.serves, "state": state}
+    return {"serves": node.serves, "state": state, "node": NodeState.of(node)._asdict()}
 
 
 _REGISTERED = {

@@ -30,7 +30,6 @@ class ServicePlan(NamedTuple):
     corrected: Sequence[str] = ()
     renamed: Sequence[str] = ()
     modes: Mapping[str, str] = NOTHING
-    up: Mapping[str, bool | None] | None = None
     used_servers: Mapping[str, Sequence[str]] = NOTHING
     store: str | None = None
     bound: int | None = None
@@ -50,6 +49,7 @@ class ServicePlan(NamedTuple):
     repair: str | None = None
     repairing: str | None = None
     renamed_from: str | None = None
+    renames_back: bool = False
     highest_issued: str | None = None
     highest_proved: bool = False
 
@@ -92,6 +92,8 @@ class Known(NamedTuple):
     view: Result = NOTHING
     """Where the store's clients are seen, by the first plan."""
     session_wait: float = 0.0
+    store_timeout: float = 0.0
+    steady_seconds: float = 0.0
     take_over: str | None = None
     accept_unproven: str | None = None
     ignore_sessions: Sequence[Result] = ()
@@ -112,7 +114,8 @@ class Known(NamedTuple):
     def of(cls, known: Result) -> Known:
         """From the result of known_so_far. An extra variable (-e) gives a number as text."""
         found = {key: known[key] for key in cls._fields if key in known}
-        found.update({key: float(found[key]) for key in ("max_proof_age", "window_limit")})
+        numbers = ("max_proof_age", "window_limit", "store_timeout", "steady_seconds")
+        found.update({key: float(found[key]) for key in numbers if key in found})
         found["plan"] = ServicePlan.of(known["plan"])
         if "down_since" in known:
             found["prepared"] = Outage(*(known[key] for key in Outage._fields))
@@ -154,6 +157,7 @@ class Seen:
     holder: Result = NOTHING
     document: Result = NOTHING
     at = 0.0
+    ended = 0.0
     parts: Mapping[str, Result] = NOTHING
     ts = ""
     ts_above = ""
@@ -170,6 +174,7 @@ class Seen:
     written: Result | None = None
     configured: Sequence[Result] = ()
     bound: int | str | None = None
+    set_to = ""
     given_out = ""
     turn: int | None = None
     way = ""
@@ -177,7 +182,8 @@ class Seen:
     turns_back = False
     as_it_was = False
     words = ""
-    serving: Sequence[str] | None = None
+    serving: None = None
+    hooks_undone: Sequence[str] = ()
     code: str | None = None
 
     @classmethod
@@ -232,6 +238,7 @@ class Given(NamedTuple):
     read_back: Seen
     serving: Seen
     chosen: Seen
+    released: Seen
 
     @classmethod
     def of(cls, options: Result) -> Given:
@@ -246,4 +253,6 @@ class Given(NamedTuple):
 
 
 OF_NODES = ("staged", "stopped", "configured", "tried", "started", "put_back", "sights", "host_looks")
-OF_STEPS = ("lock", "quiet", "read", "forwarded", "invalidated", "restored", "read_back", "serving", "chosen")
+OF_STEPS = (
+    "lock", "quiet", "read", "forwarded", "invalidated", "restored", "read_back", "serving", "chosen", "released",
+)  # fmt: skip

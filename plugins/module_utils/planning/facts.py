@@ -148,6 +148,11 @@ class Node:
         return self.process.seen and not self.serves_unseen and bool(not self.up or hangs)
 
     @property
+    def was_seen(self) -> bool:
+        """Whether its process runs, or a run has seen it before a stop and has kept that on the node."""
+        return self.running or bool(self.probe.get("seen_before"))
+
+    @property
     def up_for(self) -> float | None:
         """The age of the process in seconds, by the node's clock; None if no process runs or its age is unknown."""
         started, now = self.probe.get("process", {}).get("started_at"), self.probe.get("clock")
@@ -317,8 +322,7 @@ class Course:
 
     ``stop`` are the nodes to stop, and ``watched`` those of them whose sessions the store must show now.
     ``changes_store`` says whether the run needs rights to change the store. ``held`` and ``down`` say whether nodes may
-    already be held or down. ``unwell`` are nodes that the run stops whether or not they serve. ``turns`` is as in_turns
-    gives it, if the run takes one node at a time.
+    already be held or down. ``turns`` is as in_turns gives it, if the run takes one node at a time.
     """
 
     todo: str
@@ -327,7 +331,6 @@ class Course:
     changes_store: bool
     held: bool
     down: bool
-    unwell: tuple = ()
     turns: tuple = ()
 
 
@@ -400,6 +403,11 @@ class Service:
     def live(self) -> bool:
         """Whether the bound can be used by embedded nodes."""
         return self.state == ACTIVE or bool(self.store.get("guarded"))
+
+    @property
+    def must_be_healthy(self) -> bool:
+        """Whether every node must serve. Health proves nothing, so only a migration that has not begun asks for it."""
+        return self.request.direction not in (REVERSE, RENAME) and not self.record.unfinished
 
     @cached_property
     def on_timelock(self) -> list:
@@ -488,6 +496,15 @@ class Service:
     def renamed(self) -> list:
         """The names of the nodes that already have the target namespace of an unfinished rename."""
         return [node.name for node in self.read if node.namespace == self.renaming_to]
+
+    @property
+    def is_to_be_renamed_back(self) -> bool:
+        """Whether the request is to undo an unfinished rename, by a rename to the namespace that it was leaving.
+
+        Only a namespace that was brought above the other one can be left, and a renamed node shows that it was.
+        """
+        asked = self.request.direction == RENAME and self.request.rename_to == self.record.get("renamed_from")
+        return asked and self.renaming_to is not None and bool(self.renamed) and not self.record.get("renames_back")
 
     @cached_property
     def lost_its_invalidation(self) -> bool:

@@ -12,7 +12,9 @@ from ..refusal import Refusal
 from . import fence, inventory, kept_plan, rehearsal
 from .dependents import dependents, depends, unseen, words
 from .facts import MIGRATE, REFUSED, RENAME, Node, Request, Service, Timelock, config_of
+from .next_command import next_command
 from .rename import wrong_request
+from .reverse import without_timelock
 from .service import plan_service
 from .session_visibility import clients_of, other_clients, overlooked, unidentified
 from .shared_files import sharing
@@ -48,6 +50,7 @@ def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dic
     ``server_version`` (TimeLock's, or None), ``repair`` (whether what was done by hand is to be repaired),
     ``direction`` (MIGRATE, REVERSE, RENAME or NEW_LIST), ``rename_to`` (the new namespace, for RENAME),
     ``rehearsal`` (WHOLE or ROLLING, if a migration is only rehearsed),
+    ``is_automatic`` (whether a failed run is rolling back by itself),
     ``highest_issued`` (for REVERSE where TimeLock is lost, else None) and ``resolve`` (the addresses of a host).
     """
     services = inventory.services_of(nodes)
@@ -91,7 +94,10 @@ def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dic
             "namespaces": {other: own[0] for other, own in identified.items() if other != name},
         })  # fmt: skip
         said = Timelock(tuple(astray), tuple(timelock["namespaces"]), {}) if astray else Timelock.of(timelock)
-        plan = {**plan_service(Service(name, read[name], store, said, request), found), **shared[name]}
+        service = Service(name, read[name], store, said, request)
+        service = without_timelock(service) if settings.get("is_automatic") else service
+        plan = {**plan_service(service, found), **shared[name]}
+        plan["next"] = next_command(service, plan, found, len(playing) == 1)._asdict()
         plan = plan if kept is None else kept_plan.hold_to(kept, name, plan)
         if plan["todo"] == MIGRATE:
             left_out = [other for other in services if other not in playing]

@@ -27,6 +27,7 @@ from .facts import EMBEDDED_MODES, LEFT_ALONE, MIGRATE, NOTHING, TIMELOCK, Cours
 
 CHECKS = (
     node_checks.waiting_to_be_held,
+    node_checks.never_seen,
     configuration_checks.disagreement,
     configuration_checks.harmless_keys,
     configuration_checks.leaders_are_nodes,

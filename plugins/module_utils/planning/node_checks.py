@@ -9,10 +9,12 @@ from __future__ import annotations
 from typing import Callable
 
 from ..ansible_errors import do_for
+from ..bound import ACTIVE
 from ..node.hold import GIVE_BACK
 from ..refusal import Refusal
-from .facts import EMBEDDED_MODES, HELD, RENAME, REVERSE, TIMELOCK, Course, Node, Service
-from .session_visibility import blind
+from .facts import EMBEDDED_MODES, HELD, MIGRATE, RENAME, REVERSE, TIMELOCK, Course, Node, Service
+from .manual_migration import not_seen_before
+from .session_visibility import blind, sessions_seen
 
 DOWN = "node-unhealthy-before"
 """The code for a node that was not seen to serve."""
@@ -86,12 +88,15 @@ _LIMIT = "Run it with all nodes of the service: without --limit, or with the ser
 def _unseen(service: Service, node: Node, course: Course, sound: bool) -> list:
     """Refusals where ``node`` does not run, or the probes that are to prove its absence do not see it run."""
     if node.mode == HELD:
-        rewritten = course.held and not node.probe["hold_intact"] and not _waits_to_be_held(node)
+        rewritten = course.held and not node.probe["hold_intact"] and not node.probe["hold_undone"]
         found = f"{node.name} is held, and somebody has rewritten its configuration file."
         return [Refusal("hold-impossible", found, GIVE_BACK)] if rewritten else []
     stays = node.mode == TIMELOCK and service.request.direction not in (REVERSE, RENAME)
-    if stays or node.name in course.unwell or (course.down and not node.running):
+    if stays or (course.down and not node.running):
         return []
+    if node.is_down and not service.must_be_healthy:
+        # The stop of a suspended process would run into its timeout, which is an outage for nothing.
+        return [_suspended(node)] if node.process.suspended and not service.record.unfinished else []
     if _is_starting(service, node):
         found = f"{node.name} is still starting: its process began {node.up_for:.0f} s ago, and does not serve yet."
         return [Refusal(DOWN, found, "Wait until it serves, then run the playbook again.")]
@@ -110,6 +115,19 @@ def _unseen(service: Service, node: Node, course: Course, sound: bool) -> list:
         found = f"{node.name} runs, and is not healthy: {node.probe['health']['detail']}."
         return _down(service, node, found, sound, _HEAL_IT)
     return []
+
+
+def never_seen(service: Service, course: Course) -> list:
+    """A refusal for nodes that are down, if no run has seen them before. The run could not prove them gone."""
+    if service.must_be_healthy or service.request.rehearsal or not service.whole or "sessions" not in service.store:
+        return []
+    # Only the effect on the bound asks for these proofs. A client's own migration has a stricter check.
+    to_invalidate = service.state == ACTIVE and not service.record.client_may_migrate
+    if not (to_invalidate if service.request.direction == MIGRATE else service.invalidated):
+        return []
+    seen = sessions_seen(service)
+    down = [node for node in service.nodes if node.name in course.stop and node.mode != HELD and node.is_down]
+    return not_seen_before(service, [node.name for node in down if not (node.was_seen and node.name in seen)])
 
 
 def serving_unseen(service: Service, _course: Course) -> list:
@@ -140,10 +158,7 @@ def _suspended(node: Node) -> Refusal:
 
 def _down(service: Service, node: Node, found: str, sound: bool, do: str) -> list:
     """A refusal for a node that does not serve, with advice that depends on the store's state."""
-    request = service.request
-    unfinished_elsewhere = request.direction not in (REVERSE, RENAME) and service.record.began in (REVERSE, RENAME)
-    # The unfinished way starts the nodes itself. A lost TimeLock's clients are down, and a new service need not run.
-    if unfinished_elsewhere or request.timelock_is_lost or request.is_new:
+    if service.request.is_new:
         return []
     if not sound:
         return [Refusal(DOWN, found, _NOT_YET)]
@@ -171,18 +186,10 @@ _TAKE_IT_TO_TIMELOCK = (
 )
 
 
-def _waits_to_be_held(node: Node) -> bool:
-    """Whether a held node has its original file again, and has not been started.
-
-    The next run completes that hold, and relies on the observations from before the hold.
-    """
-    return node.probe["hold_undone"] and not node.running
-
-
 def waiting_to_be_held(service: Service, _course: Course) -> list:
-    """A note on held nodes that have their original file again: nothing keeps them down until the next run."""
+    """A note on held nodes that have their original file again. The next run holds them again, and stops them."""
     held = [node for node in service.nodes if node.mode == HELD]
-    names = [node.name for node in held if not node.probe["hold_intact"] and _waits_to_be_held(node)]
+    names = [node.name for node in held if not node.probe["hold_intact"] and node.probe["hold_undone"]]
     if not names:
         return []
     found = f"{', '.join(names)} is held, and has its file of before again: nothing keeps it down. Do not start it; the"
@@ -193,7 +200,7 @@ def not_yet_down(service: Service) -> list:
     """Notes on held nodes whose process has not ended: nothing starts them again once it has."""
     notes = []
     for node in service.nodes:
-        if node.mode != HELD or not node.running:
+        if node.mode != HELD or not node.running or not node.probe["hold_intact"]:
             continue
         pids = " ".join(str(process["pid"]) for process in node.probe["process"].get("pids", []))
         then = "it is down as soon as that ends, and stays down"

@@ -36,7 +36,7 @@ def unfinished_other_way(service: Service) -> Refusal | None:
     """A refusal if a run of another playbook, or a rename to another namespace, is unfinished."""
     record, request = service.record, service.request
     if request.direction == RENAME and record.began == RENAME:
-        if record.get("rename_to") == request.rename_to:
+        if record.get("rename_to") == request.rename_to or service.is_to_be_renamed_back:
             return None
         found = f"A rename of {service.name} to {record.get('rename_to')} began, and did not end: end that first."
         return Refusal("rename-unfinished", found)

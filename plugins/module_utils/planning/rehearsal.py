@@ -13,7 +13,7 @@ from typing import Any
 from ..bound import ACTIVE
 from ..client_config.reading import LEADER
 from ..refusal import Refusal
-from . import migrate
+from . import migrate, reach_checks, timelock_checks
 from .facts import LEFT_ALONE, MIGRATE, ROLLING, Course, Service, in_turns
 
 
@@ -66,7 +66,16 @@ def node_to_spare(service: Service, planned: Course) -> list[Refusal]:
     ]
 
 
-CHECKS = (*migrate.CHECKS, left_alone, node_to_spare)
+_OF_TIMELOCK = (timelock_checks.answers, timelock_checks.ready, reach_checks.nodes_get_through)
+
+
+def as_a_migration(service: Service, planned: Course) -> list[Refusal | str]:
+    """What a migration would find. Nodes that an unfinished run has stopped start again whatever TimeLock does."""
+    checks = [check for check in migrate.CHECKS if not (service.record.unfinished and check in _OF_TIMELOCK)]
+    return [finding for check in checks for finding in check(service, planned)]
+
+
+CHECKS = (as_a_migration, left_alone, node_to_spare)
 
 
 def lines(plans: Mapping[str, Mapping[str, Any]]) -> list[str]:

@@ -37,7 +37,7 @@ def wrong_request(target: str | None, playing: list) -> Refusal | None:
 def former(service: Service) -> str | None:
     """The namespace that the service leaves; None where it has left it."""
     if service.record.began == RENAME:
-        return service.record.get("renamed_from")
+        return service.renaming_to if service.is_to_be_renamed_back else service.record.get("renamed_from")
     return next((node.namespace for node in service.read if node.namespace != service.request.rename_to), None)
 
 
@@ -139,6 +139,7 @@ def _unusable(service: Service) -> Refusal | None:
 
 CHECKS = (
     node_checks.waiting_to_be_held,
+    node_checks.never_seen,
     configurations,
     configuration_checks.harmless_keys,
     configuration_checks.other_timelock,

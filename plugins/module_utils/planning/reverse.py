@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from ..bound import ACTIVE, out_of_range, parse_number
 from ..client_config.versions import parse_version
 from ..refusal import Refusal
@@ -23,7 +25,10 @@ from . import (
 )
 from .facts import MIGRATE, NOTHING, REVERSE, REVERSED, TIMELOCK, Course, Service
 from .numbers import issued
-from .timelock_checks import highest_known, way_out
+from .timelock_checks import highest_known
+
+AWAY = ("timelock-unreachable", "timelock-no-leader")
+"""The codes of a TimeLock that issues no timestamps."""
 
 ONE_NODE_ONLY = (0, 910, 0)
 """From this version on, a client refuses a leader block with more than one node (release notes 0.910.0)."""
@@ -40,8 +45,6 @@ def course(service: Service) -> Course:
     resuming, lost = service.record.unfinished, service.request.timelock_is_lost
     # The start of these nodes on TimeLock may hang. The probes saw them before the unfinished run stopped them.
     seen = service.record.get("sessions_seen", []) if resuming else []
-    switched = [node.name for node in service.read if resuming and node.probe.get("as_switched")]
-    unwell = tuple(name for name in service.on_timelock if name in (*seen, *switched))
     return Course(
         todo=NOTHING if is_back(service) else REVERSE,
         stop=tuple(service.names) if all_stop else (),
@@ -49,7 +52,6 @@ def course(service: Service) -> Course:
         changes_store=not is_back(service),
         held=resuming or lost,
         down=resuming or lost,
-        unwell=unwell,
     )
 
 
@@ -89,6 +91,14 @@ def highest_issued(service: Service) -> str | None:
     """The number that substitutes for the highest timestamp of a lost TimeLock."""
     named = service.request.highest_issued
     return named if named != "" else proved_highest(service) or _on_record(service) or named
+
+
+def without_timelock(service: Service) -> Service:
+    """The service as an automatic rollback takes it: without TimeLock, if that is away and no node was on it."""
+    is_away = any(refusal.code in AWAY for refusal in service.timelock.refusals)
+    if service.request.direction != REVERSE or not is_away or highest_known(service) is None:
+        return service
+    return replace(service, request=replace(service.request, highest_issued=""))
 
 
 def timestamp_source(service: Service, _course: Course) -> list:
@@ -133,7 +143,7 @@ def _old_configuration(service: Service) -> list:
 def timelock(service: Service, course: Course) -> list:
     """Refusals if TimeLock's last issued timestamp cannot be determined."""
     if service.request.timelock_is_lost:
-        return _lost(service, course) if service.state is not None and _asks_timelock(service) else []
+        return _lost(service) if service.state is not None and _asks_timelock(service) else []
     if service.state is None or _asks_timelock(service):
         unusable = timelock_checks.answers(service, course)
         return unusable or (_can_tell(service) if service.state is not None else [])
@@ -158,14 +168,14 @@ def _can_tell(service: Service) -> list:
         ]
     if namespace not in service.timelock.namespaces:
         found = f"TimeLock has no namespace {namespace}, so it cannot tell the last timestamp that it issued there."
-        return [Refusal("reverse-timelock-lost", found), *way_out(service)]
+        return [Refusal("reverse-timelock-lost", found)]
     wrong = timelock_checks.behind_store(service)
     if wrong and wrong.code == "timelock-behind-backup":
         return [Refusal("reverse-timelock-lost", wrong.found)]
     return [wrong] if wrong else []
 
 
-def _lost(service: Service, course: Course) -> list:
+def _lost(service: Service) -> list:
     """Check the operator's claim that TimeLock is lost, and the number given instead.
 
     The claim is refused if TimeLock still issues timestamps for the namespace, since it can then be asked and watched.
@@ -174,10 +184,7 @@ def _lost(service: Service, course: Course) -> list:
     if service.fresh_timestamp is not None:
         words = f"timelock_lost is set, but TimeLock still issues timestamps of {service.namespace}"
         found.append(Refusal("reverse-timelock-lost", f"{words}: {service.fresh_timestamp}.", _ASK_IT))
-    found += _number(service)
-    # These nodes went down before any run held them, and must be proved gone.
-    down = [node.name for node in service.nodes if not node.running and node.name in course.watched]
-    return found + manual_migration.not_seen_before(service, down)
+    return found + _number(service)
 
 
 def _number(service: Service) -> list:
@@ -221,6 +228,7 @@ _NO_FORMER = (
 
 CHECKS = (
     node_checks.waiting_to_be_held,
+    node_checks.never_seen,
     configuration_checks.disagreement,
     configuration_checks.harmless_keys,
     configuration_checks.leaders_are_nodes,

@@ -20,12 +20,14 @@ from . import (
     reverse,
     server_list,
     session_visibility,
+    store_checks,
     timelock_checks,
     wall_clock_checks,
 )
 from .configuration_checks import is_on_another_timelock, lists_of_servers
 from .facts import HELD, MIGRATE, MOVES, NEW, NEW_LIST, REFUSED, REHEARSE, RENAME, REVERSE, Course, Request, Service
 from .manual_migration import repair_of, repairing
+from .node_state import NodeState
 from .timestamp_source_checks import drifted, rewritten_at_start
 
 _UNSOUND = ("bound-", "store-reactivated", "config-mixed-active", "timelock-behind", "kvs-identity")
@@ -99,6 +101,8 @@ def _seen(service: Service) -> dict:
         "timelock": timelock_checks.words(service),
         "fresh_timestamp": service.fresh_timestamp,
         "up": {node.name: node.up for node in service.nodes},
+        "node_states": {node.name: NodeState.of(node)._asdict() for node in service.nodes},
+        "rollback_needs": store_checks.rollback_needs(service),
         "down": service.is_down and not service.request.is_new,
         "start_commands": {node.name: node.probe.get("start_command") for node in service.nodes},
         "has_served": first_start.has_served(service),
@@ -163,13 +167,17 @@ def _of_the_way(service: Service) -> dict:
         "highest_issued": None,
         "highest_proved": False,
     }
+    record = service.record
     if service.request.direction == REVERSE:
         found["highest_issued"] = reverse.highest_issued(service)
         found["highest_proved"] = reverse.proved_highest(service) is not None
-        # One node, or as many as elect a leader.
-        found["start_first"] = service.names[: reverse.quorum(service)]
+        # The nodes elect a leader, and any of them may be the one that does not start.
+        found["start_first"] = service.names
     if service.request.direction == RENAME:
         found.update(namespace=service.request.rename_to, renamed_from=rename.former(service))
+        found["renames_back"] = service.is_to_be_renamed_back or bool(
+            service.renaming_to and record.get("renames_back")
+        )
     return found
 
 

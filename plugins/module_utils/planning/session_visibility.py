@@ -140,8 +140,11 @@ def _kind(service: Service) -> str:
 
 
 def _unprovable(service: Service, course: Course) -> list:
-    starting = [node.name for node in service.nodes if node.may_be_starting]
-    hidden = [name for name in blind(service) if name in course.watched and name not in starting]
+    # Another check judges a node that does not serve.
+    idle = [
+        node.name for node in service.nodes if node.may_be_starting or (node.is_down and not service.must_be_healthy)
+    ]
+    hidden = [name for name in blind(service) if name in course.watched and name not in idle]
     found = [_not_shown(service, hidden)] if hidden else []
     pooled = "pooler" in service.store["view"]
     if not course.stop or (_kind(service) == STORE and not pooled):
@@ -308,8 +311,12 @@ def seen_by(service: Service) -> dict:
 
 
 def sessions_seen(service: Service) -> list:
-    """The nodes that have a session at the store, or had one before an unfinished run stopped them."""
-    earlier = service.record.get("sessions_seen", []) if service.record.unfinished else []
+    """The nodes that have a session at the store, or had one before a run stopped them.
+
+    What a finished run saw counts only for a node that is down now.
+    """
+    recalled = [node.name for node in service.nodes if service.record.unfinished or node.is_down]
+    earlier = [name for name in service.record.get("sessions_seen", []) if name in recalled]
     now = [name for name, proof in seen_by(service).items() if proof["sessions"]]
     return [name for name in service.names if name in now or name in earlier]
 

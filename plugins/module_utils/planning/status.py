@@ -6,13 +6,16 @@
 
 from __future__ import annotations
 
-import shlex
 from typing import Callable, Mapping, Optional
 
 from ..bound import ACTIVE, INVALIDATED
-from ..printable import limit_to, printable
-from .facts import EMBEDDED_MODES, MIGRATE, NEW, OF_TIMELOCK, RENAME, REVERSE, ROLLING
+from ..printable import printable
+from .facts import EMBEDDED_MODES, NEW, OF_TIMELOCK, RENAME, REVERSE
+from .next_command import Next
 from .node_checks import DOWN
+from .node_state import DOWN as IS_DOWN
+from .node_state import NOT_SERVING, in_words, states_of
+from .way_out import STATUS, causes, instructions
 
 MUST_NOT_BE = (
     "timestamps-went-back",
@@ -66,9 +69,9 @@ def fleet_status(plan: dict, command_for: CommandFor = no_command) -> dict:
 
     Each service has ``state`` and ``do``; its mode by ``configuration`` and by ``store``; ``timelock``, the counter of
     its namespace or why it is unknown; whether these ``agree``; how many nodes are ``up``; ``lock``; ``last_run``; the
-    ``codes`` of its findings, and whether they are ``alarming``.
+    ``codes`` of its findings, and whether they are ``alarming``; and the keys of its way out, as status_of has them.
     """
-    services = {name: _status(service, len(plan["services"]) == 1) for name, service in plan["services"].items()}
+    services = {name: status_of(service) for name, service in plan["services"].items()}
     for now in services.values():
         now["command"] = command_for(now["do"])
     rows = [("SERVICE", *_COLUMNS)]
@@ -80,8 +83,8 @@ def fleet_status(plan: dict, command_for: CommandFor = no_command) -> dict:
     lines = ["  ".join(cell.ljust(width) for cell, width in zip(row, widths)).rstrip() for row in rows]
     lines += [refusal["msg"] for refusal in plan["refusals"]]
     for name, service in plan["services"].items():
-        lines += [f"{name}: {refusal['msg']}" for refusal in service["refusals"] + service["drifted"]]
-        lines += _held(name, service) or _down(name, service, shown[name]["do"])
+        lines += [f"{name}: {refusal['msg']}" for refusal in _findings(service)]
+        lines += [f"{name}: {line}" for line in trouble(service, services[name], command_for)]
     lines += note_lines(plan["services"])
     unseen = UNSEEN if not services else UNSEEN[:1]
     alarming = [code for code in unseen if code in [refusal["code"] for refusal in plan["refusals"]]]
@@ -98,27 +101,30 @@ def _shown(now: dict) -> dict:
 _ROLLING_BACK = "on the way back"
 
 
-def _held(name: str, service: dict) -> list:
-    """Which nodes a run has left held, and since when: nothing else tells how long their service has been down."""
-    held = service["held_since"]
-    if not held:
+def _next(service: dict) -> Next:
+    """The plan in the journal of an earlier release has no next command."""
+    return Next(**service.get("next", {"do": STATUS}))
+
+
+def _findings(service: dict) -> list:
+    """What is wrong with a service. That a migration would be refused does not matter while another run is to go on."""
+    own = [one for one in service["refusals"] if not service["resuming"] or _must_not_be(one["code"], service)]
+    return list({one["msg"]: one for one in (*own, *_next(service).refusals, *service["drifted"])}.values())
+
+
+def trouble(service: dict, now: dict, command_for: CommandFor) -> list:
+    """Lines on a service that is not simply up: its nodes, why they do not serve, and what to type.
+
+    ``now`` is the result of status_of.
+    """
+    states, held = states_of(service), service.get("held_since")
+    is_amiss = service["resuming"] or any(one.state in (IS_DOWN, NOT_SERVING) for one in states.values())
+    if service["todo"] == NEW or not (is_amiss or now["again"]):
         return []
-    return [f"{name}: held, and down, since {min(held.values())}: {', '.join(held)}."]
-
-
-def _down(name: str, service: dict, do: str) -> list:
-    """That no node of a service serves, and how to start it. ``do`` is the status's own advice."""
-    if not service.get("down"):
-        return []
-    only_down = {refusal["code"] for refusal in service["refusals"] + service["drifted"]} == {DOWN}
-    if only_down and service["store"] == ACTIVE:
-        do = "; ".join(f"on {node}, {command}" for node, command in service["start_commands"].items())
-    return [f"{name}: down: no node serves. To start it: {do}"]
-
-
-def start_nodes(service: dict) -> str:
-    """The playbook that starts the nodes of a migrated service, with all checks of its namespace."""
-    return f"server_list.yml {limit_to(service['nodes'])}"
+    lines = [f"{in_words(states)}.", *causes(states)] if is_amiss else []
+    lines += [f"down since {min(held.values())}."] if held and service.get("down") else []
+    typed = [(one.purpose, command_for(one.do) or one.do) for one in instructions(now, after_failure=False)]
+    return lines + [f"{purpose}, type: {command}" for purpose, command in typed]
 
 
 def note_lines(services: Mapping) -> list:
@@ -128,18 +134,25 @@ def note_lines(services: Mapping) -> list:
     return [f"{name}: note: {note}" for name, note in notes if note not in of_timelock] + list(of_timelock)
 
 
-def _status(service: dict, is_only: bool) -> dict:
+def status_of(service: dict) -> dict:
+    """The status of a service, from its plan. The verdict of a run and ``status.yml`` both say what this says.
+
+    Its way out is ``first``, the refusal to fix, if any; ``then``, the playbook to run; ``otherwise``, the one for a
+    cause that cannot be fixed; ``again``, what the last run has tried in vain; ``start``, the commands by hand.
+    """
     codes = [refusal["code"] for refusal in service["refusals"] + service["drifted"]]
     wrong = [code for code in (*MUST_NOT_BE, *VANISHED) if code in codes and _must_not_be(code, service)]
     record = service["record"] or {}
     holder = record.get("holder")
-    state, do = _state(service, wrong, codes, is_only)
+    state, way_out = _state(service, wrong, codes), _way_out(service, wrong)
     up = list(service["up"].values())
     unread = service["store"] is None and not record
     no_lock = UNKNOWN if unread else "free"
     return {
         "state": state,
-        "do": do,
+        "do": _do(service, way_out),
+        **way_out,
+        "nodes": {node: one.state for node, one in states_of(service).items()},
         "configuration": _configuration(service),
         "store": _store(service),
         "timelock": _counter(service),
@@ -168,41 +181,45 @@ def _comes_from_a_lost_timelock(service: dict) -> bool:
     return service["resuming"] and bool(service["record"].get("highest_issued"))
 
 
-def _state(service: dict, wrong: list, codes: list, is_only: bool) -> tuple:
-    # Problems of the store come first: they decide whether a stopped node may be started.
-    first = next((f"see {code}" for code in sorted(codes, key=lambda code: code == DOWN)), None)
-    # --limit lets an unfinished run finish even if other services are refused, and keeps other ways off them.
-    limit = limit_to(service["nodes"])
-    alone = "" if is_only else f" {limit}"
+def _state(service: dict, wrong: list, codes: list) -> str:
     if wrong:
-        return "wrong", f"see {wrong[0]}"
-    if service["resuming"] and service["record"].get("direction") == REVERSE:
-        return _ROLLING_BACK, f"reverse.yml {limit}{_without_timelock(service['record'])}"
-    if service["resuming"] and service["record"].get("direction") == RENAME:
-        renaming = shlex.join(["rename_namespace.yml", "-e", f"timelock_rename_to={service['record']['rename_to']}"])
-        return "being renamed", f"{renaming} {limit}"
-    if service["resuming"] and service["store"] == ACTIVE and (rehearsal := service["record"].get("rehearsal")):
-        return "unfinished", f"rehearse.yml {limit} -e timelock_rehearse_rolling={str(rehearsal == ROLLING).lower()}"
+        return "wrong"
     if service["resuming"]:
-        repairs = service["repair"] or service["record"].get("repair")
-        return "unfinished", f"{'repair.yml' if repairs else 'migrate.yml'}{alone}"
+        return {REVERSE: _ROLLING_BACK, RENAME: "being renamed"}.get(service["record"].get("direction"), "unfinished")
     if service["repair"]:
-        return "by hand", "repair.yml"
+        return "by hand"
     if service["migrated"] and not codes:
-        return "migrated", start_nodes(service) if service.get("down") else "nothing"
+        return "migrated"
     if service["todo"] == NEW:
-        return "new", "configure it for TimeLock before its first start"
+        return "new"
     if service["store"] == ACTIVE and set(service["modes"].values()) <= set(EMBEDDED_MODES):
-        return "embedded", first or "migrate.yml"
-    if service["store"] == INVALIDATED:
-        return "invalidated", first or "migrate.yml"
-    return "unclear", first or ("migrate.yml" if service["todo"] == MIGRATE else "plan.yml")
+        return "embedded"
+    return "invalidated" if service["store"] == INVALIDATED else "unclear"
 
 
-def _without_timelock(record: dict) -> str:
-    """The operator's options for a lost TimeLock, which every run of that way back needs."""
-    number = record.get("highest_issued")
-    return f" -e timelock_lost=true -e timelock_highest_issued={shlex.quote(str(number))}" if number else ""
+def _way_out(service: dict, wrong: list) -> dict:
+    """What must never be comes first. A node that is down comes last: the rest decides whether it may be started."""
+    step = _next(service)
+    alarms = [one for code in wrong for one in service["refusals"] + service["drifted"] if one["code"] == code]
+    refusals = step.refusals if step.do else service["refusals"] + service["drifted"]
+    first = next(iter([*alarms, *sorted(refusals, key=lambda refusal: refusal["code"] == DOWN)]), None)
+    # What follows such a state depends on how it is fixed.
+    is_open = bool(alarms and step.refusals)
+    return {
+        "first": first and {key: first[key] for key in ("code", "found", "do")},
+        "then": None if is_open else step.do,
+        "otherwise": None if alarms else step.otherwise,
+        "again": step.again,
+        "start": {} if alarms else {node: service["start_commands"][node] for node in step.start},
+    }
+
+
+def _do(service: dict, way_out: dict) -> str:
+    if way_out["first"]:
+        return f"see {way_out['first']['code']}"
+    if service["todo"] == NEW:
+        return "configure it for TimeLock before its first start"
+    return way_out["then"] or "nothing"
 
 
 def _configuration(service: dict) -> str:

@@ -124,8 +124,15 @@ def replication(service: Service, course: Course) -> list:
         if concerned and finding.code and not deferred:
             said.append(Refusal(finding.code, finding.found, finding.do))
         elif concerned or finding.concerns == THE_STORE:
-            said.append(printable(f"{finding.found} {finding.do}"))
+            before = "do this first, or an automatic rollback harms the replication. " if direction == MIGRATE else ""
+            said.append(printable(f"{before if of_way_back else ''}{finding.found} {finding.do}"))
     return said
+
+
+def rollback_needs(service: Service) -> list:
+    """What an administrator must do so that the store's replication bears a rollback, in sentences."""
+    findings = (Finding(**one) for one in service.store.get("replication") or [])
+    return [printable(f"{one.found} {one.do}") for one in findings if one.concerns == WAY_BACK]
 
 
 def contradicted(service: Service, _course: Course) -> list:

@@ -12,7 +12,6 @@ from typing import Callable, Mapping
 from ..bound import INVALIDATED
 from ..journal import CHANGED, EFFECTS
 from ..node.switching import PUT_BACK
-from ..printable import limit_to
 from ..refusal import Refusal
 from ..server.configuration import SMALLEST_CLUSTER
 from ..timelock.servers import in_common
@@ -98,21 +97,9 @@ def _is_held_since(node: Node, epoch: int) -> bool:
     return by_it and never_switched and node.probe["hold_intact"] and gone
 
 
-def way_out(service: Service) -> list:
-    """A note with the command to run if TimeLock does not answer, for a service that can go back without it."""
-    if highest_known(service) is None:
-        return []
-    return [
-        "no node has had a timestamp of TimeLock. Where that is lost for good, reverse.yml"
-        f" {limit_to(service.names)} -e timelock_lost=true rolls back without it"
-    ]
-
-
 def answers(service: Service, _course: Course) -> list:
-    """Why TimeLock cannot be used, and what to type where the service can do without it."""
-    if not service.timelock.refusals:
-        return []
-    return [*service.timelock.refusals, *(way_out(service) if service.state is not None else [])]
+    """Why TimeLock cannot be used."""
+    return list(service.timelock.refusals)
 
 
 def silent_servers(service: Service) -> list:
@@ -147,7 +134,7 @@ def ready(service: Service, _course: Course) -> list:
             f" namespace {namespace}."
         )
         do = DO if repair_of(service) else after_a_loss(service)
-        return [*way_out(service), Refusal("timelock-behind-backup", found, do)]
+        return [Refusal("timelock-behind-backup", found, do)]
     wrong = behind_store(service)
     if wrong:
         return [wrong]
@@ -177,7 +164,7 @@ def behind_store(service: Service) -> Refusal | None:
     if service.renaming_to is not None and service.namespace == service.renaming_to:
         # The recorded numbers belong to the old namespace.
         record = {}
-    else:
+    if record or service.record.get("renames_back"):
         store["corroboration"] = of_left_namespace(store["corroboration"], service.renamed)
     wrong = behind(store, record, fresh, bool(repairing(service)) and unused)
     return wrong and Refusal(wrong.code, wrong.found, DO if unused else after_a_loss(service))

@@ -2,14 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""How a run ended for each service, from what its coordinator recorded."""
+"""How a run ended for each service: what its steps did, and what the last reading has found."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import NamedTuple
 
 from ..bound import ACTIVE
-from ..printable import limit_to, printable
+from ..printable import printable
+from ..refusal import Refusal
 from .facts import (
     LEFT_ALONE,
     MIGRATED,
@@ -17,6 +19,7 @@ from .facts import (
     NEW,
     NEW_LIST,
     NOTHING,
+    REFUSED,
     REHEARSE,
     REHEARSED,
     RENAME,
@@ -24,7 +27,12 @@ from .facts import (
     REVERSE,
     REVERSED,
 )
-from .status import CommandFor, no_command, start_nodes
+from .last_screen import Failed, ToType, last_screen, lines_of, untyped
+from .next_command import PUT_BACK
+from .node_state import SERVING, UNKNOWN, availability, in_words, states_of
+from .status import CommandFor, no_command, status_of, trouble
+from .steadiness import unsteady, watched_for
+from .way_out import remedy
 
 NOT_BEGUN = "not begun"
 FAILED = "failed"
@@ -59,7 +67,7 @@ def voice_of(service: dict, facts: Mapping) -> dict:
 
 
 def outcome(plan: dict, voice: dict) -> str:
-    """One word for how the service ended. ``voice`` as in ``voice_of``."""
+    """One word for how the service's steps ended. ``voice`` as in ``voice_of``."""
     if plan["todo"] == NOTHING:
         return REVERSED if plan["store"] == ACTIVE else MIGRATED
     if plan["todo"] not in MOVES:
@@ -74,52 +82,161 @@ def _has_ended_well(voice: dict) -> bool:
     return "timelock_failure" not in voice and bool(released.get("epoch")) and not released.get("failed")
 
 
-def verdict(plan: dict, voices: dict, times: dict, check_mode: bool, command_for: CommandFor = no_command) -> dict:
+class Reading(NamedTuple):
+    """The services at the end of a run: plans by name as status.yml makes them, or None where that has failed.
+
+    ``steady_seconds`` says for each how long its nodes must have served.
+    """
+
+    services: Mapping[str, dict | None]
+    steady_seconds: Mapping[str, float]
+
+
+class Terminal(NamedTuple):
+    """How the run was called: its own ``playbook`` with options, and the commands that go with that call."""
+
+    playbook: str = "migrate.yml"
+    command_for: CommandFor = no_command
+    to_type: ToType = untyped
+
+
+def to_read_again(plan: dict) -> list[str]:
+    """The services whose state the verdict tells. It says nothing of the nodes of one that was up and left alone."""
+    services = {} if plan["refused"] else plan["services"]
+    moving = [name for name, service in services.items() if service["todo"] in MOVES]
+    amiss = [name for name, service in services.items() if availability(states_of(service)) != "up"]
+    return list(dict.fromkeys([*moving, *amiss])) if moving else []
+
+
+def verdict(
+    plan: dict, voices: dict, times: dict, check_mode: bool, reading: Reading | None = None,
+    terminal: Terminal | None = None,
+) -> dict:  # fmt: skip
     """The end of a run: ``services`` by name, ``lines`` for a person, ``not_migrated`` (names).
 
-    ``failures`` has for each of these what is ``said`` last, and what to ``do`` unless that is the run's own playbook.
+    ``failures`` has the short lines on each of these, and ``last_screen`` those on the whole run.
 
     ``times`` are ``outage_seconds``, ``window_seconds`` and ``down_since`` of each service, if the journal has them.
+    A service that the ``reading`` lacks is as the ``plan`` has read it, unless its steps have begun.
     """
-    ends = {name: _end(service, voices[name], times.get(name, {})) for name, service in plan["services"].items()}
-    for name, seconds in plan.get("expected", {}).get("outage_seconds", {}).items():
-        ends[name]["expected_seconds"] = seconds
-    if check_mode:
-        for name, end in ends.items():
-            if end["outcome"] == NOT_BEGUN:
-                end["outcome"] = _WOULD.get(plan["services"][name]["todo"], WOULD_MIGRATE)
-    for name in plan["left_out"]:
-        ends[name]["outcome"] = LEFT_OUT
-    bad = [name for name, end in ends.items() if end["outcome"] not in _GOOD]
-    lines = [line for name, end in ends.items() for line in _lines(plan["services"][name], end, command_for)]
-    failures = {name: _failure(plan["services"][name], ends[name], voices[name]) for name in bad}
-    return {"run_id": plan["run_id"], "services": ends, "lines": lines, "not_migrated": bad, "failures": failures}
+    terminal, ends, lines, failed = terminal or Terminal(), {}, [], []
+    for name, service in plan["services"].items():
+        end = _end(service, voices[name], times.get(name, {}))
+        end["expected_seconds"] = plan.get("expected", {}).get("outage_seconds", {}).get(name)
+        if check_mode and end["outcome"] == NOT_BEGUN:
+            end["outcome"] = _WOULD.get(service["todo"], WOULD_MIGRATE)
+        if name in plan["left_out"]:
+            end["outcome"] = LEFT_OUT
+        if reading and name in reading.services:
+            now = reading.services[name]
+            end.update(_confirmed(service, voices[name], end, now, reading.steady_seconds[name]))
+        else:
+            now = None if outcome(service, voices[name]) in (FAILED, *_done(service)) else service
+        ends[name] = {**end, **_as_read(now)}
+        lines += _lines(service, ends[name], now, terminal.command_for)
+        if end["outcome"] not in _GOOD:
+            failed.append(_failed(plan, service, ends[name], voices[name], now, terminal.playbook))
+    for one in failed:
+        ends[one.service]["command"] = terminal.command_for(one.instructions[0].do)
+    return {
+        "run_id": plan["run_id"],
+        "services": ends,
+        "lines": lines,
+        "not_migrated": [one.service for one in failed],
+        "failures": {one.service: lines_of(one, terminal.to_type) for one in failed},
+        "last_screen": last_screen(failed, terminal.to_type),
+    }
 
 
-def _failure(service: dict, end: dict, voice: dict) -> dict:
-    state = _state(service, end)
-    said = f"{service['service']} is {f'{state}. It is ' if state else ''}not {TO_BE.get(service['todo'], MIGRATED)}"
-    half_back = "timelock_given_up" in voice and (voice.get("timelock_left") or {}).get("way") in _HALF_BACK
-    do = f"reverse.yml {limit_to(service['nodes'])}" if half_back else None
-    why = "" if end["outcome"] == FAILED else f": {end['outcome']}"
-    return {"said": printable(f"{said}{why}."), "do": do}
+def _done(service: dict) -> tuple:
+    """The outcome of a service that this run has moved; none if the plan does not move it."""
+    return (DONE.get(service["todo"], MIGRATED),) if service["todo"] in MOVES else ()
 
 
-_HALF_BACK = ("as_left", "shut_out")
+def _confirmed(service: dict, voice: dict, end: dict, now: dict | None, steady_seconds: float) -> dict:
+    """What the last reading, ``now``, changes of the ``end`` that the steps have come to."""
+    was_moved = end["outcome"] in _done(service)
+    if now is None:
+        wrong: Refusal | None = Refusal("node-lost", "The last reading has failed.", "See Ansible's error above.")
+    else:
+        wrong = _elsewhere(service, now, was_moved) or unsteady(now, voice, steady_seconds)
+    if was_moved and wrong:
+        return {"outcome": FAILED, "failure": {"step": "verdict", **_told(wrong.result())}}
+    if was_moved and now:
+        return {"watched_seconds": watched_for(now, voice, steady_seconds)}
+    if not wrong and end["turned_back"]:
+        return {"left": f"{end['left']}: the service serves as before"}
+    if not wrong and (voice.get("timelock_left") or {}).get("as_it_was") and end["left"].startswith(PUT_BACK):
+        return {"left": f"{PUT_BACK}: the service runs as before{end['left'][len(PUT_BACK) :]}"}
+    return {}
 
 
-def _state(service: dict, end: dict) -> str | None:
-    """Whether a service that has not gone its way is up, if that was seen."""
-    serving, count = end["serving"], len(service["nodes"])
-    if serving is None:
+def _elsewhere(service: dict, now: dict, was_moved: bool) -> Refusal | None:
+    """Why the service is not where its steps have left it. One whose store cannot be read is not known to be."""
+    status = status_of(now)
+    if status["alarming"] or now["store"] is None:
+        return Refusal(**status["first"])
+    on_timelock = service["todo"] not in (REVERSE, REHEARSE)
+    is_there = now["migrated"] and now["namespace"] == service["namespace"] if on_timelock else _is_embedded(now)
+    if is_there or not was_moved or None in now["modes"].values():
         return None
-    return "down" if not serving else "up" if len(serving) == count else f"up on {len(serving)} of {count} nodes"
+    found = f"The store is {now['store']}, and the nodes' configurations are: {status['configuration']}."
+    return Refusal("config-drifted", found, "Find who has changed the service since its last step.")
+
+
+def _is_embedded(now: dict) -> bool:
+    return now["store"] == ACTIVE and now["embedded"] == now["nodes"] and not now["resuming"]
+
+
+def _as_read(now: dict | None) -> dict:
+    """The nodes that serve, and the status. Both are None if the service was not read after its steps."""
+    states = states_of(now) if now else {}
+    serving = [node for node, one in states.items() if one.state == SERVING]
+    is_known = bool(states) and bool(serving or UNKNOWN not in [one.state for one in states.values()])
+    return {
+        "serving": serving if is_known else None,
+        "now": now and status_of(now),
+        "nodes": now and in_words(states),
+        "evidence": {node: one.evidence for node, one in states.items() if one.evidence},
+    }
+
+
+def _told(failure: Mapping) -> dict:
+    """A failure as the report has it. One without a code has only a message."""
+    found = failure.get("found") or failure["msg"]
+    return {"code": failure["code"], "msg": failure["msg"], "found": found, "do": failure.get("do") or ""}
+
+
+_NOT_FOR_THIS_SERVICE = ("reverse-not-migrated", "rename-not-migrated", "reverse-multi-node", "rehearsal-needs-outage")
+"""The codes with which a playbook refuses a service however often it is run."""
+
+
+def _failed(plan: dict, service: dict, end: dict, voice: dict, now: dict | None, playbook: str) -> Failed:
+    """What the last screen says of a service that has not gone its way."""
+    goal, refusals = TO_BE.get(service["todo"], MIGRATED), [*service["refusals"], *plan["refusals"]]
+    if end["outcome"] == REFUSED:
+        result = "The plan has refused it, and nothing was touched."
+    elif end["outcome"] == NOT_BEGUN:
+        result = "The run has not begun with it."
+    elif _has_ended_well(voice) and not end["turned_back"]:
+        result = f"It was {goal}, but has not stayed as it should."
+    else:
+        result = f"It is not {goal}{': the run has taken it back' if end['turned_back'] else ''}."
+    causes = [end["failure"]] if end["failure"] else [_told(one) for one in refusals[:1]]
+    if "timelock_given_up" in voice and "timelock_failure" in voice:
+        second = _told(voice["timelock_failure"])
+        causes.append({**second, "found": f"Taking it back has failed too: {second['found']}"})
+    elif not causes and end["left"]:
+        causes.append(_told({"code": "node-lost", "msg": f"{end['left']}."}))
+    again = None if any(one["code"] in _NOT_FOR_THIS_SERVICE for one in causes) else playbook
+    was_touched = bool((voice.get("timelock_intent") or {}).get("document"))
+    needs = service.get("rollback_needs", []) if (voice.get("timelock_restored") or {}).get("bound") else []
+    return Failed.of(service["service"], result, causes, needs, now, None if was_touched else again)
 
 
 _LOST = (
     "{} was lost in a task of atlasdb_before_stop_tasks or atlasdb_after_start_tasks, so that nobody went on with the"
-    " others, or put them back: those that were held stay held, and those that had left a load balancer are out of it."
-    " Run the playbook again"
+    " others, or put them back. Those that had left a load balancer are out of it"
 )
 
 
@@ -140,36 +257,31 @@ def _end(service: dict, voice: dict, times: dict) -> dict:
         "fresh_before_start": _text((voice.get("timelock_after") or {}).get("fresh_timestamp")),
         "outage_seconds": times.get("outage_seconds"),
         "window_seconds": times.get("window_seconds"),
-        "expected_seconds": None,
         "down_since": times.get("down_since"),
-        "failure": failure and {"step": failure["step"], "code": failure["code"], "msg": failure["msg"]},
+        "failure": failure and {"step": failure["step"], **_told(failure)},
         "left": left.get("words") or lost,
-        "serving": left.get("serving") if came == FAILED else _serving(service, came),
+        "watched_seconds": None,
+        "command": None,
         "turned_back": False,
         "accepted_unproven": _accepted(service, voice),
     }
-    return {**end, **_given_up(service, voice, end)} if "timelock_given_up" in voice else end
+    return {**end, **_given_up(voice, end)} if "timelock_given_up" in voice else end
 
 
-def _serving(service: dict, came: str) -> list | None:
-    """The nodes that serve: all after a way that ended well, and otherwise those that the plan saw."""
-    if service["todo"] in MOVES and came != NOT_BEGUN:
-        return service["nodes"]
-    return [] if service.get("down") else [node for node, up in service["up"].items() if up] or None
-
-
-def _given_up(service: dict, voice: dict, end: dict) -> dict:
-    """The end of a migration whose first node did not serve. ``end`` tells of the way back that it then took."""
+def _given_up(voice: dict, end: dict) -> dict:
+    """The end of a run that gave up its first start. ``end`` tells of the rollback that it then took."""
     first = voice["timelock_given_up"]
-    told = {"failure": {key: first["failure"][key] for key in ("step", "code", "msg")}, "ts": first["ts"]}
+    told = {"failure": {"step": first["failure"]["step"], **_told(first["failure"])}, "ts": first["ts"]}
     if _has_ended_well(voice):
-        return {**told, "left": _TURNED_BACK, "serving": service["nodes"], "turned_back": True}
-    why = f"in step '{end['failure']['step']}': {end['failure']['msg'].rstrip('.')}" if end["failure"] else "unfinished"
-    untouched = (voice.get("timelock_left") or {}).get("way") == "untouched"
-    return {**told, "left": f"the rollback has failed too, {why}. So {first['words'] if untouched else end['left']}"}
+        return {**told, "left": "the run has rolled back", "turned_back": True}
+    why = f"in step '{end['failure']['step']}': {_without_run(end['failure'])}" if end["failure"] else "unfinished"
+    return {**told, "left": f"the rollback has failed too, {why.rstrip('.')}"}
 
 
-_TURNED_BACK = "the run has rolled back: the service serves as before, on its embedded timestamps"
+def _without_run(failure: Mapping) -> str:
+    """The message of a failure, without its guess at the next run."""
+    advice = failure["do"]
+    return failure["msg"].replace(advice, remedy(advice)).strip() if advice else failure["msg"]
 
 
 _MAY_ACCEPT = (
@@ -180,7 +292,7 @@ _MAY_ACCEPT = (
 
 _RECORDED = (
     "timelock_failure", "timelock_lock", "timelock_released", "timelock_left", "timelock_bound", "timelock_given_up",
-    *_MAY_ACCEPT,
+    "timelock_intent", *_MAY_ACCEPT,
 )  # fmt: skip
 
 
@@ -198,12 +310,13 @@ def _text(number: int | None) -> str | None:
     return None if number is None else str(number)
 
 
-def _lines(service: dict, end: dict, command_for: CommandFor) -> list:
+def _lines(service: dict, end: dict, now: dict | None, command_for: CommandFor) -> list:
     name, lines = service["service"], []
+    state = availability(states_of(now)) if now and service["todo"] != NEW else None
     words = [f"{name}: {'would roll back' if end['outcome'] == WOULD_REVERSE else end['outcome']}"]
     if end["outcome"] == LEFT_OUT:
         words[0] += f" ({', '.join(end['refused_for'])})"
-    if state := _state(service, end) if end["outcome"] == FAILED or end["serving"] == [] else None:
+    if state and (end["outcome"] == FAILED or state != "up"):
         words[0] += f", and is {state}"
     if end["outcome"] == NEW:
         words.append("nothing to hand over")
@@ -222,12 +335,15 @@ def _lines(service: dict, end: dict, command_for: CommandFor) -> list:
         words.append(f"outage {end['outage_seconds']} s{expected}, window {end['window_seconds']} s")
     lines.append(", ".join(words))
     if end["failure"]:
-        lines.append(f"{name}: in step '{end['failure']['step']}': {end['failure']['msg']}")
+        lines.append(f"{name}: in step '{end['failure']['step']}': {_without_run(end['failure'])}")
     if end["left"]:
         lines.append(f"{name}: {end['left']}.")
-    if end["serving"] == [] and end["outcome"] != FAILED:
-        do = start_nodes(service) if service["migrated"] else "status.yml"
-        lines.append(f"{name}: no node serves. Type: {command_for(do) or do}")
+    if end["watched_seconds"] is not None:
+        lines.append(
+            f"{name}: its nodes were watched for only {end['watched_seconds']} s. status.yml reads them again."
+        )
+    if now and end["outcome"] in _GOOD and state != "up":
+        lines += [f"{name}: {line}" for line in trouble(now, end["now"], command_for)]
     if end["accepted_unproven"]:
         lines.append(f"{name}: accepted unproven: {end['accepted_unproven']}")
     return [printable(line) for line in lines]

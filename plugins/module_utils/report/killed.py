@@ -10,7 +10,7 @@ import time
 from datetime import datetime
 
 from .. import journal
-from ..planning.verdict import FAILED, verdict
+from ..planning.verdict import FAILED, Terminal, verdict
 from ..run_holder import YOUNG_SECONDS, holder_gone
 from ..steps import PUT_BACK
 from .outcome import ended, left_down
@@ -30,7 +30,7 @@ def is_over(lines: list) -> bool:
     return (bool(holders) and all(map(holder_gone, holders))) or silent > YOUNG_SECONDS
 
 
-def told_by(lines: list) -> dict | None:
+def told_by(lines: list, terminal: Terminal | None = None) -> dict | None:
     """The run's ``plan``, ``verdict`` and settings for ``handover_report``, when it ``ended``, and its user in ``of``.
 
     The result covers the services that the run had begun. It is None if the ``lines`` have no plan, because the run
@@ -46,7 +46,7 @@ def told_by(lines: list) -> dict | None:
     voices = {name: _voice(lines, service, down.get(name)) for name, service in services.items()}
     settings = {key: last[key] for key in _SETTINGS}
     ended_at = {"ended": lines[-1]["time"], "of": last["by"]}
-    return {"plan": plan, "verdict": verdict(plan, voices, {}, check_mode=False), **settings, **ended_at}
+    return {"plan": plan, "verdict": verdict(plan, voices, {}, False, None, terminal), **settings, **ended_at}
 
 
 def _voice(lines: list, service: dict, down: dict | None) -> dict:
@@ -58,7 +58,11 @@ def _voice(lines: list, service: dict, down: dict | None) -> dict:
     refused = last["came"] == journal.REFUSED and "found" in last
     code = last["code"] if refused else "unexpected"
     msg = f"{code}: {last['found']}" if refused else "The run was interrupted, or killed, in this step."
-    left = f"down, or held: {', '.join(down['nodes'])}" if down else "no node is known to be down"
+    left = (
+        f"told to stop, and not seen to serve again: {', '.join(down['nodes'])}"
+        if down
+        else "no node is known to be down"
+    )
     return {
         "timelock_failure": {"step": last["step"], "code": code, "msg": msg},
         "timelock_left": {"words": left},

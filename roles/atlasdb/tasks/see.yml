@@ -8,6 +8,7 @@
     runtime_path: "{{ atlasdb_runtime_config_path or omit }}"
     service_name: "{{ atlasdb_service_name }}"
     service: "{{ atlasdb_service }}"
+    log_path: "{{ atlasdb_log_path or omit }}"
   register: atlasdb_seen
   ignore_unreachable: true
   ignore_errors: true

@@ -29,6 +29,8 @@ timelock_window_limit: 0
 timelock_reverse_on_failure: true
 timelock_start_together: false
 timelock_rehearse_rolling: false
+timelock_steady_seconds: 30
+timelock_store_timeout: 60
 timelock_session_wait: 15
 timelock_reverse_margin: 10000000
 timelock_quiet_seconds: 15

@@ -199,9 +199,10 @@ argument_specs:
         type: bool
         default: true
         description:
-          - Whether a migration rolls back by itself if its first node does not come to serve on TimeLock. The
-            service then serves as before, and the run fails.
-          - With V(false) the store stays invalidated, and the other nodes stay held until the next run.
+          - Whether a migration rolls back by itself if its first node does not come to serve on TimeLock, or if
+            TimeLock goes away before that start. A rename likewise returns to the old namespace. The service then
+            serves as before, and the run fails.
+          - With V(false) the other nodes stay held until the next run.
       timelock_start_together:
         type: bool
         default: false
@@ -216,6 +217,20 @@ argument_specs:
           - Whether C(rehearse.yml) takes one node at a time, without an outage. That needs a leader block with a node
             to spare.
           - Such a rehearsal does not look at the store's sessions with all nodes down, and does not read TS.
+      timelock_steady_seconds:
+        type: float
+        default: 30
+        version_added: 0.4.0
+        description:
+          - Seconds for which every node must have served before its service counts as done.
+          - A run waits for that after its first wave, and once more at its end. The service is up meanwhile.
+          - With V(0) the second wave begins at once. The run still reads every node at its end.
+      timelock_store_timeout:
+        type: float
+        default: 60
+        version_added: 0.4.0
+        description:
+          - Seconds for which a step waits for a store that does not answer, as while it restarts.
       timelock_session_wait:
         type: float
         default: 15

@@ -52,6 +52,10 @@
   ansible.builtin.include_tasks: recover.yml
   when: timelock_has_failed
 
+- name: See that the first wave stays up
+  ansible.builtin.include_tasks: first_wave.yml
+  when: timelock_opens_second_wave
+
 # Earlier releases offered this entry point for any procedure. It comes last, since skipped steps overwrite results.
 - name: Take another procedure, if the plan has one
   ansible.builtin.include_tasks: handover.yml

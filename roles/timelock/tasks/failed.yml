@@ -15,6 +15,8 @@
       step: "{{ ansible_failed_result.step | default(timelock_step) }}"
       code: "{{ timelock_code }}"
       msg: "{{ timelock_said | replace(timelock_code ~ ': ', timelock_code ~ ': ' ~ timelock_where, 1) }}"
+      found: "{{ timelock_where ~ ansible_failed_result.found if ansible_failed_result.found is defined else none }}"
+      do: "{{ ansible_failed_result.do | default(none) }}"
       # A failure without a code is not a refusal, and may have happened at any point.
       fate_unknown: "{{ ansible_failed_result.fate_unknown | default(ansible_failed_result.code is not defined) }}"
   vars:

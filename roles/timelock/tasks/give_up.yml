@@ -4,6 +4,10 @@
 ---
 - name: Give up the start on TimeLock
   block:
+    - name: Forget how the failed step has left the service
+      ansible.builtin.set_fact:
+        timelock_left:
+
     - name: Hold the node that was to migrate itself
       ansible.builtin.include_tasks: stop_again.yml
       when: timelock_of_coordinator.timelock_chosen.way == 'itself'
@@ -16,7 +20,7 @@
       register: timelock_invalidated_instead
       when: timelock_is_coordinator and timelock_chosen.way == 'itself'
 
-    - name: Give back the lock of the migration
+    - name: Give back the lock of the failed run
       atlasdb.timelock.handover_step:
         step: unlock
       delegate_to: "{{ timelock_delegate }}"

@@ -64,3 +64,7 @@
   ansible.builtin.include_tasks: recover.yml
   run_once: "{{ timelock_is_alone and not timelock_has_failed }}"
   when: timelock_has_failed
+
+- name: See that the first wave stays up
+  ansible.builtin.include_tasks: first_wave.yml
+  when: timelock_opens_second_wave

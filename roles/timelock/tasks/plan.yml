@@ -11,6 +11,7 @@
     host_looks: "{{ timelock_plan_looks }}"
     known_clients: "{{ timelock_plan_known_clients }}"
     take_over: "{{ timelock_take_over_run or omit }}"
+    own_run: "{{ timelock_plan_of_run | default(omit) }}"
     kept: "{{ omit if timelock_plan_kept is none else timelock_plan_kept }}"
     skip_refused: "{{ timelock_skip_refused }}"
     repair: "{{ false if timelock_has_turned | default(false) else timelock_repair }}"
@@ -18,7 +19,8 @@
     fresh_timestamps: "{{ timelock_plan_asks | default(not timelock_rehearsal) }}"
     server_version: "{{ timelock_server_version | string or omit }}"
     direction: "{{ 'reverse' if timelock_reversing else timelock_direction }}"
-    rename_to: "{{ timelock_rename_to or omit }}"
+    rename_to: "{{ timelock_new_namespace or omit }}"
+    automatic: "{{ timelock_has_turned | default(false) }}"
     history_hours: "{{ timelock_plan_history | default(0) }}"
     highest_issued: >-
       {{ timelock_highest_issued | string if timelock_lost | bool and timelock_direction == 'reverse' else omit }}

@@ -12,7 +12,7 @@
       vars:
         atlasdb_timelock_block: "{{ timelock_client_block }}"
         atlasdb_reverse: "{{ timelock_reversing }}"
-        atlasdb_rename_to: "{{ timelock_rename_to if timelock_renaming else '' }}"
+        atlasdb_rename_to: "{{ timelock_new_namespace }}"
         atlasdb_new_list: "{{ timelock_direction == 'new list' }}"
         atlasdb_tries_timelock: true
 

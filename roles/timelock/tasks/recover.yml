@@ -7,6 +7,14 @@
   vars: {timelock_step: put_back}
   when: timelock_awaits_put_back
 
-- name: Roll back, since no node serves on TimeLock
-  ansible.builtin.include_tasks: turn_back.yml
+- name: Keep what went wrong, since no node serves where the service was to go
+  ansible.builtin.set_fact:
+    timelock_given_up: "{{ {'failure': timelock_failure, 'ts': timelock_bound.ts} if timelock_is_coordinator else none }}"
+    timelock_steps: "{{ ('rename back' if timelock_renaming else 'turn back') | atlasdb.timelock.handover_steps }}"
+    timelock_has_failed: false
+    timelock_failure:
+  when: timelock_of_coordinator.timelock_left.turns_back | default(false)
+
+- name: Roll back, or rename back
+  ansible.builtin.include_tasks: "{{ timelock_steps.files | first }}.yml"
   when: timelock_of_coordinator.timelock_left.turns_back | default(false)

@@ -41,3 +41,7 @@
   ansible.builtin.include_tasks: put_back.yml
   vars: {timelock_step: put_back}
   when: timelock_awaits_put_back
+
+- name: See that the first wave stays up
+  ansible.builtin.include_tasks: first_wave.yml
+  when: timelock_opens_second_wave

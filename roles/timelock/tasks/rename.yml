@@ -42,7 +42,7 @@
   vars: {timelock_step: put_back}
   when: timelock_awaits_put_back
 
-# From here on the service can only finish its rename.
+# From here on only a rename leads on, or back.
 - name: (6/8) Configure, and restart one node
   ansible.builtin.import_tasks: restart_first.yml
   vars: {timelock_step: restart_first}
@@ -58,10 +58,13 @@
   vars: {timelock_step: rename_report}
   when: timelock_goes_on
 
-- name: After a failure, put the service back or leave it held
-  ansible.builtin.include_tasks: put_back.yml
-  vars: {timelock_step: put_back}
-  when: timelock_awaits_put_back
+- name: After a failure, put the service back, rename it back, or leave it held
+  ansible.builtin.include_tasks: recover.yml
+  when: timelock_has_failed
+
+- name: See that the first wave stays up
+  ansible.builtin.include_tasks: first_wave.yml
+  when: timelock_opens_second_wave
 
 # Earlier releases offered this entry point for any procedure. It comes last, since skipped steps overwrite results.
 - name: Take another procedure, if the plan has one

@@ -38,12 +38,12 @@
   vars: {timelock_step: reverse_restore}
   when: timelock_goes_on
 
-- name: (5/7) Start one node
+- name: (5/7) Start the nodes
   ansible.builtin.include_tasks: reverse_start_first.yml
   vars: {timelock_step: reverse_start_first}
   when: timelock_goes_on
 
-- name: (6/7) Start the other nodes
+- name: (6/7) See that all nodes serve
   ansible.builtin.include_tasks: reverse_start_others.yml
   vars: {timelock_step: reverse_start_others}
   when: timelock_goes_on
@@ -57,6 +57,10 @@
   ansible.builtin.include_tasks: put_back.yml
   vars: {timelock_step: put_back}
   when: timelock_awaits_put_back
+
+- name: See that the first wave stays up
+  ansible.builtin.include_tasks: first_wave.yml
+  when: timelock_opens_second_wave
 
 # Earlier releases offered this entry point for any procedure. It comes last, since skipped steps overwrite results.
 - name: Take another procedure, if the plan has one

@@ -19,8 +19,6 @@
 - name: Refuse to call it done unless every node serves still
   atlasdb.timelock.handover_step:
     step: reverse_start_others
-    started: "{{ timelock_results.started_first + timelock_results.started_later }}"
-    serving: {}
   delegate_to: "{{ timelock_delegate }}"
   become: false
   register: timelock_serving

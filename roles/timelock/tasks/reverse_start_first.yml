@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# One node starts first. Nodes with a leader block issue nothing until they elect a leader, so enough of them start.
-- name: Start one node
+# All nodes start together: none serves before they elect a leader, and any of them may fail to start.
+- name: Start the nodes
   block:
-    - name: Start the first node
+    - name: Start the node
       ansible.builtin.import_role:
         name: atlasdb.timelock.atlasdb
         tasks_from: start.yml
@@ -16,9 +16,8 @@
         atlasdb_run: "{{ timelock_part.run }}"
         atlasdb_reverse: true
         atlasdb_handover: "{{ timelock_part.run }}"
-      when: timelock_part.starts_first
 
-    - name: Wait until it takes timestamps from the bound that it was given
+    - name: Wait until they take timestamps from the bound that they were given
       atlasdb.timelock.handover_step:
         step: reverse_start_first
       delegate_to: "{{ timelock_delegate }}"

@@ -2,21 +2,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Start the other nodes
+- name: See that all nodes serve
   block:
-    - name: Start the node
-      ansible.builtin.import_role:
-        name: atlasdb.timelock.atlasdb
-        tasks_from: start.yml
-        rolespec_validate: false
-      vars:
-        atlasdb_timelock_block: "{{ timelock_client_block }}"
-        atlasdb_is_switched: "{{ not timelock_part.stops }}"
-        atlasdb_run: "{{ timelock_part.run }}"
-        atlasdb_reverse: true
-        atlasdb_handover: "{{ timelock_part.run }}"
-      when: not timelock_part.starts_first
-
     - name: Refuse to call it done unless every node serves
       atlasdb.timelock.handover_step:
         step: reverse_start_others

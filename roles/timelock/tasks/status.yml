@@ -11,8 +11,8 @@
   run_once: true
 
 - name: Show where every service is
-  ansible.builtin.debug:
-    msg: >-
+  atlasdb.timelock.say:
+    lines: >-
       {{ (timelock_first_plan | atlasdb.timelock.fleet_status).lines
          + (timelock_killed.killed | map('regex_replace', '^', 'The report of a run that was killed: ')
             if timelock_killed.killed is defined

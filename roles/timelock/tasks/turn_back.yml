@@ -2,23 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# The rollback that a migration takes by itself, if its first node does not come to serve on TimeLock.
-- name: Keep what went wrong, and begin the rollback
-  ansible.builtin.set_fact:
-    timelock_given_up: >-
-      {{ {'failure': timelock_failure, 'ts': timelock_bound.ts, 'words': timelock_left.words}
-         if timelock_is_coordinator else none }}
-    timelock_steps: "{{ 'turn back' | atlasdb.timelock.handover_steps }}"
-    timelock_has_failed: false
-    timelock_failure:
-    timelock_left:
-
+# The rollback that a migration takes by itself, if no node has come to serve on TimeLock.
 - name: (1/8) Give up the start on TimeLock
   ansible.builtin.include_tasks: give_up.yml
   vars: {timelock_step: give_up}
   when: timelock_goes_on
 
-- name: Forget the migration's results
+- name: Forget the failed run's results
   ansible.builtin.include_tasks: forget_results.yml
   when: timelock_goes_on
 
@@ -47,12 +37,12 @@
   vars: {timelock_step: reverse_restore}
   when: timelock_goes_on
 
-- name: (6/8) Start one node
+- name: (6/8) Start the nodes
   ansible.builtin.include_tasks: reverse_start_first.yml
   vars: {timelock_step: reverse_start_first}
   when: timelock_goes_on
 
-- name: (7/8) Start the other nodes
+- name: (7/8) See that all nodes serve
   ansible.builtin.include_tasks: reverse_start_others.yml
   vars: {timelock_step: reverse_start_others}
   when: timelock_goes_on

@@ -2,6 +2,21 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+- name: Choose the nodes to read once more
+  ansible.builtin.set_fact:
+    timelock_to_read: "{{ timelock_first_plan | atlasdb.timelock.last_reading(hostvars) }}"
+  run_once: true
+
+- name: Read nodes, stores and TimeLock
+  ansible.builtin.include_tasks: last_reading.yml
+  vars:
+    timelock_direction: migrate
+    timelock_rehearsing: false
+    timelock_repair: false
+    timelock_has_turned: false
+    timelock_starts_nodes: false
+  when: timelock_to_read.nodes | length > 0 and not ansible_check_mode
+
 # The verdict is computed once: every host needs it below, and it reads the journal of the whole fleet.
 - name: Evaluate how every service ended
   ansible.builtin.set_fact:
@@ -31,9 +46,5 @@
 
 - name: Fail the hosts of every service that is not migrated
   ansible.builtin.fail:
-    msg: >-
-      {{ timelock_end.said }}
-      {{ (timelock_end.do or timelock_playbook) | atlasdb.timelock.to_type('When the cause is fixed') | join(' ') }}
-  vars:
-    timelock_end: "{{ timelock_verdict.failures[atlasdb_service_name] }}"
+    msg: "{{ timelock_verdict.failures[atlasdb_service_name] | join('\n') }}"
   when: atlasdb_service_name | default('') in timelock_verdict.not_migrated

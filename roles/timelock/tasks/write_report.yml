@@ -18,8 +18,8 @@
   when: not ansible_check_mode
 
 - name: Say how every service ended
-  ansible.builtin.debug:
-    msg: >-
+  atlasdb.timelock.say:
+    lines: >-
       {{ timelock_lines | default([])
          + ([] if timelock_report is skipped
             else ['The report of this run: ' ~ timelock_report.page] if timelock_report.summary is defined

@@ -5,8 +5,12 @@
 # The run.
 timelock_first_plan: "{{ hostvars['localhost'].timelock_plan }}"
 timelock_run_id: "{{ timelock_first_plan.run_id }}"
-timelock_reversing: "{{ timelock_direction == 'reverse' or timelock_has_turned | default(false) }}"
+timelock_reversing: >-
+  {{ timelock_direction == 'reverse' or (timelock_direction == 'migrate' and timelock_has_turned | default(false)) }}
 timelock_renaming: "{{ timelock_direction == 'rename' }}"
+timelock_new_namespace: >-
+  {{ '' if not timelock_renaming else timelock_planned.renamed_from if timelock_has_turned | default(false)
+     else timelock_rename_to }}
 timelock_playbook: >-
   {{ timelock_direction | atlasdb.timelock.called_as(timelock_rehearsing | default(false), timelock_repair | bool) }}
 timelock_rehearsal: >-
@@ -16,7 +20,12 @@ timelock_title: "{{ timelock_steps.titles[timelock_step] }}"
 timelock_reports: "{{ hostvars['localhost'].timelock_report_folder }}"
 timelock_verdict: >-
   {{ timelock_first_plan | atlasdb.timelock.run_verdict(
-     hostvars, timelock_reports ~ '/' ~ timelock_run_id ~ '.jsonl', ansible_check_mode) }}
+     hostvars, timelock_reports ~ '/' ~ timelock_run_id ~ '.jsonl', ansible_check_mode, timelock_called) }}
+timelock_called: >-
+  {{ timelock_playbook ~ (' -e ' ~ ('timelock_rename_to=' ~ timelock_rename_to) | quote if timelock_renaming
+     else ' -e timelock_rehearse_rolling=true' if timelock_rehearsal == 'rolling'
+     else ' -e timelock_lost=true' ~ (' -e timelock_highest_issued=' ~ timelock_highest_issued | quote
+          if timelock_highest_issued else '') if timelock_reversing and timelock_lost | bool else '') }}
 
 # TimeLock, as the controller and the nodes reach it.
 timelock_urls: "{{ timelock_server_urls | atlasdb.timelock.base_urls(timelock_protocol) }}"
@@ -51,6 +60,8 @@ timelock_settings: >-
     'ignore_sessions': [timelock_ignore_sessions] | flatten | select | list,
     'accept_unproven': timelock_accept_unproven or none,
     'session_wait': timelock_session_wait,
+    'store_timeout': timelock_store_timeout,
+    'steady_seconds': timelock_steady_seconds,
     'max_proof_age': timelock_max_proof_age,
     'window_limit': timelock_window_limit,
     'quiet_seconds': timelock_quiet_seconds,
@@ -70,6 +81,10 @@ timelock_goes_on: "{{ timelock_has_begun and not timelock_has_failed and timeloc
 timelock_awaits_put_back: >-
   {{ timelock_has_failed and timelock_coordinator in ansible_play_hosts
      and timelock_of_coordinator.timelock_left | default(none) is falsy }}
+timelock_opens_second_wave: >-
+  {{ timelock_goes_on and not timelock_has_turned | default(false) and timelock_steady_seconds | float > 0
+     and hostvars['localhost'].timelock_sizes | length > 1
+     and timelock_coordinator in hostvars['localhost'].timelock_order[:hostvars['localhost'].timelock_sizes[0]] }}
 # The proof that store and TimeLock were read back. Without it a node refuses to start on TimeLock.
 timelock_handover: >-
   {{ (timelock_of_coordinator.timelock_handed_over | default(timelock_of_coordinator.timelock_after)).handover

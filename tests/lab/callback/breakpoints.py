@@ -31,7 +31,7 @@ description:
 """
 
 PATIENCE_SECONDS = 300
-WAYS = ("migrate", "automated", "reverse", "turn_back", "rename", "new_list", "rehearse", "rolling")
+WAYS = ("migrate", "automated", "reverse", "turn_back", "rename", "rename_back", "new_list", "rehearse", "rolling")
 AROUND_A_STEP = tuple(f"{name}.yml" for name in (*WAYS, "handover", "failed", "recover"))
 
 

@@ -5,21 +5,24 @@
 
 Real nodes elect their leader by Paxos among themselves. Here it is whoever holds the lock on a file in the folder
 that the nodes of a service share: the kernel gives it up with the process. So a leader that is paused keeps its
-leadership, where the real one would lose it; and it needs no others, unless the file QUORUM wants them to elect it.
+leadership, where the real one would lose it. It serves only while a quorum of the nodes lives: each votes by a lock on
+a file of its own.
 """
 
 from __future__ import annotations
 
 import fcntl
+import hashlib
 import http.client
 import json
 import os
+import struct
 import threading
 import time
 from collections.abc import Callable
 from pathlib import Path
 
-from lab.layout import QUORUM
+from lab.layout import NO_QUORUM
 from lab.node.embedded import EmbeddedTimestamps
 from lab.node.failures import AtlasFailure
 from lab.node.limits import LEADERSHIP_RETRY_PAUSE
@@ -28,6 +31,10 @@ from lab.node.service_http import Server
 
 RETRY_PAUSE = 0.02
 FORWARDED_WAIT_SECONDS = 4.0
+QUORUM_SECONDS = 0.1
+"""For so long a quorum that was counted is not counted again."""
+
+_VOTE, _COUNT = (struct.pack("hhqqi", kind, os.SEEK_SET, 0, 0, 0) + bytes(4) for kind in (fcntl.F_RDLCK, fcntl.F_WRLCK))
 
 
 class NotLeader(AtlasFailure):
@@ -50,7 +57,7 @@ class LeaderTimestamps:
         quorum: int,
     ):  # fmt: skip
         self._create_embedded = create_embedded
-        self._others = [Server(url) for url in others]
+        self._others = [_ballot(shared, url) for url in others]
         self._quorum = quorum
         self._shared = shared
         self._local_server = local_server
@@ -59,13 +66,14 @@ class LeaderTimestamps:
         self._delegate_is_there = threading.Event()
         self._leader: Server | None = None
         shared.mkdir(parents=True, exist_ok=True)
+        self._quorum_until = 0.0
+        fcntl.fcntl(os.open(_ballot(shared, local_server), os.O_RDWR | os.O_CREAT, 0o666), fcntl.F_OFD_SETLK, _VOTE)
         threading.Thread(target=self._campaign, daemon=True).start()
 
     def _campaign(self) -> None:
         lock = os.open(self._shared / "leader.lock", os.O_RDWR | os.O_CREAT, 0o644)
         fcntl.flock(lock, fcntl.LOCK_EX)
-        while (self._shared / QUORUM).exists() and not self._has_quorum():
-            time.sleep(RETRY_PAUSE)
+        self._await_quorum()
         self._leading = True
         partial = self._shared / f".leader-{os.getpid()}"
         partial.write_text(self._local_server)
@@ -80,7 +88,16 @@ class LeaderTimestamps:
         self._delegate_is_there.set()
 
     def _has_quorum(self) -> bool:
-        return 1 + sum(_votes(other) for other in self._others) >= self._quorum
+        if time.monotonic() < self._quorum_until:
+            return True
+        if 1 + sum(map(_votes, self._others)) < self._quorum and not (self._shared / NO_QUORUM).exists():
+            return False
+        self._quorum_until = time.monotonic() + QUORUM_SECONDS
+        return True
+
+    def _await_quorum(self) -> None:
+        while not self._has_quorum():
+            time.sleep(RETRY_PAUSE)
 
     def fresh(self, count: int) -> tuple[int, int]:
         while not self._leading:
@@ -89,6 +106,7 @@ class LeaderTimestamps:
                 return answer["lower"], answer["upper"]
             time.sleep(RETRY_PAUSE)
         self._delegate_is_there.wait()
+        self._await_quorum()
         return self._delegate.fresh(count)
 
     def clock(self) -> float:
@@ -101,7 +119,7 @@ class LeaderTimestamps:
 
     def fresh_as_leader(self, count: int) -> tuple[int, int]:
         """What another node of the service asks of its leader. Raises NotLeader after a while without a bound."""
-        if not self._leading or not self._delegate_is_there.wait(FORWARDED_WAIT_SECONDS):
+        if not (self._leading and self._has_quorum()) or not self._delegate_is_there.wait(FORWARDED_WAIT_SECONDS):
             raise NotLeader("not the leader, or not ready to lead")
         return self._delegate.fresh(count)
 
@@ -127,12 +145,17 @@ class LeaderTimestamps:
         """Why this node cannot serve as leader, or None."""
         if self._delegate is None:
             return "no leader, or a leader that cannot read its bound"
-        return self._delegate.health()
+        return self._delegate.health() if self._has_quorum() else "no quorum"
 
 
-def _votes(other: Server) -> bool:
-    """Whether another node is up, and has a leader block."""
+def _ballot(shared: Path, url: str) -> Path:
+    return shared / f"vote-{hashlib.sha256(url.encode()).hexdigest()[:8]}"
+
+
+def _votes(ballot: Path) -> bool:
+    """Whether another node lives, and has a leader block."""
     try:
-        return other.ask("GET", "/leader/health", {}).status != 404
-    except (OSError, http.client.HTTPException):
+        with ballot.open("rb") as file:
+            return struct.unpack_from("h", fcntl.fcntl(file, fcntl.F_OFD_GETLK, _COUNT))[0] != fcntl.F_UNLCK
+    except FileNotFoundError:
         return False

@@ -1,0 +1,28 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+DOCUMENTATION:
+  name: last_reading
+  author: the atlasdb.timelock authors (!UNKNOWN)
+  version_added: 0.4.0
+  short_description: For the roles only. Which nodes a run reads at its end, and when
+  description:
+    - The run reads the services that it was to move, and those that the plan did not find wholly up.
+    - It first waits until the nodes that it has started have served for C(timelock_steady_seconds).
+  positional: hostvars
+  options:
+    _input:
+      description: The result of M(atlasdb.timelock.fleet_plan).
+      type: dict
+      required: true
+    hostvars:
+      description: The variable C(hostvars).
+      type: dict
+      required: true
+EXAMPLES: |
+  seconds: "{{ (plan | atlasdb.timelock.last_reading(hostvars)).seconds }}"
+RETURN:
+  _value:
+    description: The C(nodes) to read, and the whole C(seconds) to wait.
+    type: dict

@@ -1,0 +1,98 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What a reading has found of each node, and the words for it."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any, NamedTuple
+
+from .facts import HELD, TIMELOCK, Node
+
+SERVING, NOT_SERVING, DOWN, UNKNOWN = "serving", "not serving", "down", "unknown"
+
+_CLOCK_SECONDS = 1.0
+"""The age of a process is not known more exactly."""
+
+_NAMES = 6
+
+
+class NodeState(NamedTuple):
+    """A node as it was read. ``state`` is SERVING, NOT_SERVING (it runs), DOWN or UNKNOWN."""
+
+    state: str = UNKNOWN
+    held: bool = False
+    hold_undone: bool = False
+    """Whether somebody has rewritten the file of a node that a run had held."""
+    on_timelock: bool = False
+    """Whether its own file is for TimeLock, and its process has read that file."""
+    up_for: float | None = None
+    read_at: float | None = None
+    """When it was read, by the controller's clock."""
+    cause: str | None = None
+    """Why it does not serve, in a line from its log or its manager."""
+    evidence: str | None = None
+
+    @classmethod
+    def of(cls, node: Node) -> NodeState:
+        if not node.process.seen or node.serves_unseen:
+            return cls()
+        marked, intact = node.mode == HELD, bool(node.probe.get("hold_intact"))
+        cause = node.probe.get("cause") or {}
+        return cls(
+            state=DOWN if not node.running else NOT_SERVING if node.is_down else SERVING,
+            held=marked and intact,
+            hold_undone=marked and not intact,
+            on_timelock=node.own_mode == TIMELOCK and (marked or not node.process.older_than_file),
+            up_for=node.up_for,
+            read_at=(node.look.get("taken") or {}).get("wall"),
+            cause=cause.get("line"),
+            evidence=cause.get("evidence"),
+        )
+
+    @property
+    def words(self) -> str:
+        """The state in words that need no manual."""
+        if self.state == UNKNOWN:
+            return "could not be read"
+        if self.hold_undone:
+            return f"configuration rewritten by somebody else, and {'down' if self.state == DOWN else 'started'}"
+        if self.held:
+            return "down, and kept from starting" if self.state == DOWN else "running, and kept from starting again"
+        if self.state == SERVING:
+            return "serving on TimeLock" if self.on_timelock else "serving"
+        return DOWN if self.state == DOWN else "running, but not serving"
+
+    def has_restarted(self, seconds: float) -> bool:
+        """Whether its process is younger than the ``seconds`` for which it should have served."""
+        return self.up_for is not None and self.up_for < seconds - _CLOCK_SECONDS
+
+
+def states_of(plan: Mapping[str, Any]) -> dict[str, NodeState]:
+    """The nodes of a service's ``plan``. One from the journal of an earlier release says nothing of them."""
+    states = plan.get("node_states", {})
+    return {node: NodeState(**states.get(node, {})) for node in plan["nodes"]}
+
+
+def in_words(states: Mapping[str, NodeState]) -> str:
+    """The nodes, grouped by their state: ``orders-1: down; orders-2, orders-3: serving``."""
+    groups: dict[str, list[str]] = {}
+    for node, state in states.items():
+        groups.setdefault(state.words, []).append(node)
+    return "; ".join(f"{some_of(nodes)}: {words}" for words, nodes in groups.items())
+
+
+def some_of(names: list[str]) -> str:
+    """The names, or the first of them if they would fill the screen."""
+    more = f" and {len(names) - _NAMES} more" if len(names) > _NAMES else ""
+    return ", ".join(names[:_NAMES]) + more
+
+
+def availability(states: Mapping[str, NodeState]) -> str | None:
+    """Whether the service is "up", "down" or up on some nodes; None if no node that serves was read, and one may."""
+    found = [one.state for one in states.values()]
+    if SERVING not in found:
+        return None if UNKNOWN in found else DOWN
+    return "up" if set(found) == {SERVING} else f"up on {found.count(SERVING)} of {len(found)} nodes"
