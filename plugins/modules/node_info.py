@@ -29,6 +29,12 @@ options:
     type: list
     elements: path
     default: []
+  log_path:
+    description:
+      - The service's log, for RV(cause). A file, a folder, or a pattern with C(*).
+      - The journal of a unit and C(var/log) of an SLS service are read without it.
+    type: path
+    version_added: 0.4.0
   timelock:
     description:
       - Try TimeLock as the service would, as its user and from its working directory. See RV(reach).
@@ -88,7 +94,7 @@ files:
     install:
       description: >-
         C(path), C(exists), C(error) (a sentence, or null), C(content_b64), C(sha256), C(mode) (like "0640"), C(uid),
-        C(gid), C(is_symlink), C(is_mount), C(writable) (C(ok) and C(detail)).
+        C(gid), C(is_symlink), C(is_mount), C(writable) (C(ok), C(detail) and, if there is a remedy, C(do)).
       type: dict
     runtime:
       description: The runtime configuration file, with the same keys as RV(files.install).
@@ -126,6 +132,33 @@ hold_undone:
     keeps the node down.
   returned: success
   type: bool
+restarted_while_held:
+  description: Whether the node is held and runs, with none of the processes that it had at the hold. With
+    RV(hold_undone), somebody has put its old file back and started it.
+  returned: success
+  type: bool
+  version_added: 0.4.0
+seen_before:
+  description:
+    - Whether the proof of M(atlasdb.timelock.node_offline) that the process is gone would have C(seen_before).
+    - That is so if the service runs, or if a run has seen it and the node is held or has the file that a run gave it.
+  returned: success
+  type: bool
+  version_added: 0.4.0
+cause:
+  description:
+    - Why the node does not serve, without secrets. Null if it serves, or is held and down.
+    - It has what was logged since a run last started the node. If no run did, it has the lines of the last hour.
+  returned: success
+  type: dict
+  version_added: 0.4.0
+  contains:
+    line:
+      description: The most telling part, in at most 160 characters, such as a full disk or the last error.
+      type: str
+    evidence:
+      description: What is wrong, and the last lines of each log.
+      type: str
 staged:
   description: The staged configuration, or null. Contains C(source_sha256), C(sha256), C(with_runtime) (hash of the
     runtime file that belongs to it, or null), C(epoch), C(run_id), C(mode), C(uid), C(gid).
@@ -138,7 +171,7 @@ switched:
       put in place.
     - C(was_running) and C(seen) describe the service before the hold that this switch ended.
     - C(embedded) has the hashes of the files before the last switch to TimeLock.
-    - The other keys are C(epoch), C(run_id), C(boot_id) and C(ticks).
+    - The other keys are C(epoch), C(run_id), C(boot_id), C(ticks) and C(held_ticks).
   returned: success
   type: dict
 as_switched:
@@ -146,7 +179,8 @@ as_switched:
   returned: success
   type: bool
 epoch:
-  description: The last run that this node accepted, as C(service), C(epoch) and C(run_id), or null.
+  description: The last run that this node accepted, as C(service), C(epoch) and C(run_id), or null. It has
+    that run's C(playbook) too, once the run has called M(atlasdb.timelock.node_offline) to hold the node.
   returned: success
   type: dict
 process:

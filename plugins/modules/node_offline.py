@@ -17,6 +17,9 @@ description:
   - The service manager has half of O(service.stop_timeout) to stop the service. The module then sends SIGTERM to the
     remaining processes. With O(service.stop_kill), it sends SIGKILL after the full timeout.
   - A node that does not go down is refused with C(node-still-running) and stays held.
+  - If something restarts the service, each new process gets SIGTERM, and the module warns. It refuses with
+    C(node-still-running) if it never sees the service without a process.
+  - A node that is down, and has the file that a run gave it, is held and proved with what that run saw of it.
   - On a node that is already held, the module completes any interrupted work, and stops processes that were started
     meanwhile.
 author:
@@ -62,7 +65,7 @@ options:
         cannot be seen while that is down.
     type: dict
   playbook:
-    description: The playbook to run again if this run dies. The held file shows its name.
+    description: The playbook to run again if this run dies. The held file shows its name, and the node remembers it.
     type: str
     choices: [migrate.yml, reverse.yml, rename_namespace.yml, repair.yml, server_list.yml, rehearse.yml]
     default: migrate.yml

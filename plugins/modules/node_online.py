@@ -13,10 +13,12 @@ description:
   - Ends the hold of M(atlasdb.timelock.node_offline), starts the service, and waits until it serves.
   - Refuses with C(node-still-running), and changes nothing, if a process of the service from before the change is still
     running.
+  - A process that something has started while the node was held gets SIGTERM, and the module warns. One that began
+    after the change counts as the new one.
   - Leaves a finished node unchanged, and completes the work on a node that was interrupted.
   - If the service does not come to serve, the refusal (C(node-unhealthy) or C(node-not-on-timelock)) has the last lines
-    that the start command printed and that the service has logged since, with secrets masked. A start command that
-    still hangs then without a process of the service is killed.
+    that the start command printed and that the service has logged since, with secrets masked. It begins with the most
+    telling line, or a full disk. A start command that still hangs then without a process of the service is killed.
   - If the start writes a configuration file anew, RV(rewritten) says so, with every O(state). If that undoes what the
     module put there, it stops the service, even one that serves, puts the file there again, and refuses with
     C(config-rewritten). Otherwise it only warns.

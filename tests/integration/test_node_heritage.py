@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import os
 import pwd
 import shlex
@@ -127,4 +128,24 @@ def test_the_environment_outlasts_a_failed_start_and_is_in_no_result_and_no_file
     assert having == {(str(host.beside("heritage")), 0o600, 0)}
     orders.script.write_text(whole)
     done(host.online("embedded", **orders.options))
+    assert orders.process() == orders.was
+
+
+@pytest.mark.parametrize("rebooted", [False, True])
+def test_a_service_that_has_gone_down_since_a_run_started_it_comes_back_as_it_was(service, rebooted):
+    orders = service("command", AS_USER, ORDERS_ID="top-secret")
+    host = orders.host
+    orders.restart()
+    orders.process()
+    assert not [path for path, found in host.tree().items() if b"top-secret" in found[0]]
+    assert "/opt/jdk" not in str(done(host.info(**orders.options)))
+    in_memory = Path(f"/run/atlasdb-timelock-heritage-{hashlib.sha256(bytes(host.config)).hexdigest()[:16]}")
+    assert stat.S_IMODE(in_memory.stat().st_mode) == 0o600
+    host.down()
+    assert wait_for(lambda: not host.info(**orders.options)["process"]["running"])
+    if rebooted:
+        in_memory.unlink()
+        del orders.was["environment"]["ORDERS_ID"]
+    host.pid_file.unlink()
+    orders.restart()
     assert orders.process() == orders.was

@@ -23,6 +23,19 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils import sizes
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.names import Beside
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
+FREE_SPACE = "Free space on that disk."
+REMOUNT = "Mount that file system for writing. If the kernel has made it read-only, dmesg says why."
+BECOME = "Let Ansible write in the file's folder: set ansible_become, or correct the permissions."
+_REMEDIES = {
+    errno.ENOSPC: FREE_SPACE,
+    errno.EDQUOT: "Free space on that disk, or raise the quota.",
+    errno.EROFS: REMOUNT,
+    errno.EACCES: BECOME,
+    errno.EPERM: "If lsattr shows i for the file or its folder, take it off: chattr -i. Otherwise set ansible_become.",
+    errno.EIO: "Repair that disk: dmesg on the node says what is wrong.",
+}
+_DAMAGED = "Restore that file from a backup: it is the collection's own, and nothing else may write it."
+
 
 @dataclass(frozen=True)
 class Ownership:
@@ -156,9 +169,9 @@ def read_json(path: str, keys: tuple) -> dict | None:
     try:
         found = json.loads(data)
     except ValueError as error:
-        raise Refusal("config-changed", f"{path} was damaged: it cannot be read as JSON.") from error
+        raise Refusal("config-changed", f"{path} was damaged: it cannot be read as JSON.", _DAMAGED) from error
     if not isinstance(found, dict) or not set(keys) <= set(found):
-        raise Refusal("config-changed", f"{path} was damaged: it lacks some of {', '.join(keys)}.")
+        raise Refusal("config-changed", f"{path} was damaged: it lacks some of {', '.join(keys)}.", _DAMAGED)
     return found
 
 
@@ -227,4 +240,4 @@ def not_writable(path: str, error: OSError) -> Refusal:
     """The Refusal for a failed write."""
     if error.errno in (errno.ENOENT, errno.ENOTDIR):
         return Refusal("config-missing", f"{path} cannot be written: there is no folder {os.path.dirname(path)}.")
-    return Refusal("config-not-writable", f"{path} cannot be written: {error.strerror}.")
+    return Refusal("config-not-writable", f"{path} cannot be written: {error.strerror}.", _REMEDIES.get(error.errno))

@@ -28,7 +28,10 @@ class Run:
 
 
 def read_epoch(beside: Beside) -> dict | None:
-    """``{"service", "epoch", "run_id"}`` of the run that this node obeyed last; None if there was none."""
+    """``{"service", "epoch", "run_id"}`` of the run that this node obeyed last; None if there was none.
+
+    It also has that run's ``playbook``, once the run has come to hold the node.
+    """
     return disk.read_json(beside.epoch, ("service", "epoch", "run_id"))
 
 
@@ -53,7 +56,11 @@ def require_current(beside: Beside, run: Run) -> bool:
     return found["epoch"] < run.epoch
 
 
-def obey(beside: Beside, run: Run) -> None:
-    """Remember ``run`` before its first effect. Call under the node's lock. Raises Refusal operator-lock-lost."""
-    if require_current(beside, run):
-        disk.write_json(beside.epoch, {"service": run.service, "epoch": run.epoch, "run_id": run.run_id})
+def obey(beside: Beside, run: Run, holds: bool = False) -> None:
+    """Remember ``run`` before its first effect. Call under the node's lock. Raises Refusal operator-lock-lost.
+
+    Only a call that ``holds`` the node is told the run's playbook.
+    """
+    if require_current(beside, run) or (holds and "playbook" not in (read_epoch(beside) or {})):
+        named = {"playbook": run.playbook} if holds else {}
+        disk.write_json(beside.epoch, {"service": run.service, "epoch": run.epoch, "run_id": run.run_id, **named})

@@ -4,8 +4,11 @@
 
 """What a service's process leaves to the next one: its environment, its limits and its umask.
 
-It is kept on the node from the hold until the node serves again, so it outlasts a killed run and a reboot. The
-environment has secrets, so only the login can read the file, and no module returns what is in it.
+It is kept beside the configuration from the hold until the node serves again, so it outlasts a killed run and a reboot.
+The environment has secrets, so only the login can read the file, and no module returns what is in it.
+
+A node that has served may go down later, and leaves nothing then. So the file moves to a file system in memory, which
+no backup reads. What is no secret also stays in the record of the switch, which outlasts a reboot.
 """
 
 from __future__ import annotations
@@ -14,13 +17,17 @@ import contextlib
 import os
 import re
 import resource
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
+from ansible_collections.atlasdb.timelock.plugins.module_utils import masking
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.probe import Look
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.program import Setting
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
+IN_RECORD = "heritage"
+"""The key of the part without secrets, in the record of the switch."""
 _LIMITS = {
     "cpu time": resource.RLIMIT_CPU, "file size": resource.RLIMIT_FSIZE, "data size": resource.RLIMIT_DATA,
     "stack size": resource.RLIMIT_STACK, "core file size": resource.RLIMIT_CORE, "processes": resource.RLIMIT_NPROC,
@@ -85,18 +92,45 @@ def keep(node: Node, look: Look) -> None:
         disk.write_json(node.install.heritage, {**found.setting._asdict(), "own_pid_file": found.own_pid_file})
 
 
-def recall(node: Node) -> Heritage | None:
-    """What was kept; None if nothing was, or if the file is another user's: the service may write in its folder."""
-    if _owner(node.install.heritage) != os.geteuid() or os.path.islink(node.install.heritage):
+def _read(path: str, keys: tuple[str, ...] = (*Setting._fields, "own_pid_file")) -> dict[str, Any] | None:
+    """None also if the file is another user's: the service may write in its folder."""
+    return None if _owner(path) != os.geteuid() or os.path.islink(path) else disk.read_json(path, keys)
+
+
+def _in_memory(node: Node) -> str:
+    folder = "/run" if os.geteuid() == 0 else "/dev/shm"
+    return f"{folder}/atlasdb-timelock-heritage-{disk.sha256(os.fsencode(node.install.path))[:16]}"
+
+
+def _kept(node: Node) -> dict[str, Any] | None:
+    if (kept := _read(node.install.heritage)) is not None:
+        return kept
+    lasting = (_read(node.install.switched, ()) or {}).get(IN_RECORD)
+    return (_read(_in_memory(node)) or lasting) if lasting else None
+
+
+def without_secrets(node: Node) -> dict[str, Any] | None:
+    """What was kept, without the variables that may be secrets; None if nothing was."""
+    kept = _kept(node)
+    if kept is None:
         return None
-    kept = disk.read_json(node.install.heritage, (*Setting._fields, "own_pid_file"))
+    plain = {name: value for name, value in kept["environment"].items() if not masking.secrets_of({name: value})}
+    return {**kept, "environment": plain}
+
+
+def recall(node: Node) -> Heritage | None:
+    """What was kept; None if nothing was."""
+    kept = _kept(node)
     if kept is None:
         return None
     limits = [tuple(limit) for limit in kept["limits"]]
     return Heritage(Setting(kept["environment"], limits, kept["umask"]), kept["own_pid_file"])
 
 
-def forget(node: Node) -> None:
-    """Remove what was kept."""
+def take_off_disk(node: Node) -> None:
+    """Move what was kept beside the configuration into memory."""
     if os.path.lexists(node.install.heritage):
+        with contextlib.suppress(Refusal, OSError):  # then only the part without secrets is left
+            if (kept := _read(node.install.heritage)) is not None:
+                disk.write_json(_in_memory(node), kept)
         disk.discard(node.install.heritage)

@@ -29,11 +29,14 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.names import
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.plain_file import require_plain
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
-AGAIN = "Run the playbook again."
-_RESTORE = "Restore that file from a backup. Then run the playbook again."
+AGAIN = "Nothing is to be fixed on the node: the next run takes that step again."
+WHO_REMOVED_IT = (
+    "Find out who removed the marker. The hold's text names the original file, and says when it may be put back."
+)
+_RESTORE = "Restore that file from a backup."
 GIVE_BACK = (
     "Stop whoever wrote it, usually configuration management. Then give the node its kept file back, without"
-    " starting it, as 'Nodes stay held' in the runbook says, and run the playbook again."
+    " starting it, as 'Nodes stay held' in the runbook says."
 )
 _KEYS = (
     "service", "epoch", "run_id", "since", "operator", "kept", "sha256", "hold_sha256", "mode", "uid", "gid", "seen",
@@ -119,8 +122,7 @@ def keep(beside: Beside, data: bytes, ownership: disk.Ownership) -> str:
         raise Refusal(
             "config-changed",
             f"{kept} was changed. It is the run's copy of {beside.path}, and no longer has the checksum in its name.",
-            "Find who changed the copy, and stop that. Move the copy away, then run the playbook again: it"
-            " makes a new one.",
+            "Find who changed the copy, and stop that. Move the copy away: the next run makes a new one.",
         )
     if found is None or disk.Ownership.of(kept) != ownership:
         disk.write(kept, data, ownership)
@@ -150,12 +152,8 @@ def take(beside: Beside, run: Run, seen: dict, was_running: bool) -> None:
     if original is None:
         raise Refusal("config-missing", f"{beside.path} does not exist.")
     if is_hold(original):
-        raise Refusal(
-            "hold-impossible",
-            f"{beside.path} is a hold, but its marker {beside.marker} is gone.",
-            "Find out who removed the marker. The hold's text names the original file, and says when it may be"
-            " put back.",
-        )
+        found = f"{beside.path} is a hold, but its marker {beside.marker} is gone."
+        raise Refusal("hold-impossible", found, WHO_REMOVED_IT)
     ownership = disk.Ownership.of(beside.path)
     sha256 = disk.sha256(original)
     keep(beside, original, ownership)

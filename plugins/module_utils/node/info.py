@@ -15,8 +15,16 @@ import shutil
 import stat
 import time
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk, hold, plain_file, staging, switching
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node import (
+    disk,
+    hold,
+    offline,
+    plain_file,
+    staging,
+    switching,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.as_service import Place
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.cause import Cause, short
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.config_in_use import named_instead
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.epoch import read_epoch
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.java import detours, java_options
@@ -30,7 +38,9 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service impo
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
 
-def look(node: Node, library_paths: list[str], required_files: list[str], timelock: dict | None = None) -> dict:
+def look(
+    node: Node, library_paths: list[str], required_files: list[str], timelock: dict | None = None, log_path: str = ""
+) -> dict:
     """The result of node_info. Raises Refusal where it cannot look, or the service could not be stopped or started."""
     if node.service.manager == "command":
         _require_commands(node.service)
@@ -42,6 +52,8 @@ def look(node: Node, library_paths: list[str], required_files: list[str], timelo
     if not folders and node.service.manager == "sls":
         folders = [os.path.join(node.service.unit, "service", "lib")]
     process = node.probe.describe(seen)
+    health = node.probe.health(seen)
+    before = marker["seen"] if marker else (offline.kept_sight(node, seen) or {"seen": process})["seen"]
     paths = [beside.path for beside in (node.install, node.runtime) if beside is not None]
     return {
         "files": {
@@ -55,8 +67,10 @@ def look(node: Node, library_paths: list[str], required_files: list[str], timelo
         "hold": marker,
         "hold_intact": marker is not None and _holds(node, marker, seen),
         "hold_undone": marker is not None and hold.is_original(node.install, marker),
+        "restarted_while_held": marker is not None and node.probe.is_restarted(seen, marker["seen"]),
+        "seen_before": bool(before["pids"]),
         "staged": staging.read_about(node.install),
-        "switched": record,
+        "switched": switching.public(record),
         "as_switched": switching.is_done(node.install, record, (switching.SWITCHED,), None),
         "epoch": read_epoch(node.install),
         "process": {
@@ -73,10 +87,31 @@ def look(node: Node, library_paths: list[str], required_files: list[str], timelo
         "start_command": _how_to_start(node),
         "manager_state": seen.state.words,
         **after_stop(node, seen),
-        "health": node.probe.health(seen),
+        "health": health,
+        "cause": None if marker and not seen.running else _cause(node, seen, process, health, log_path),
         **look_at(node, seen, folders, required_files),
         "reach": _reach(node, seen, marker or record, timelock) if timelock else None,
         "python": platform.python_version(),
+    }
+
+
+def _cause(node: Node, seen: Look, process: dict, health: dict | None, log_path: str) -> dict[str, str] | None:
+    """Why the node does not serve; None if it does."""
+    closed = sorted(set(node.service.ports) - set(process["listening_own"]))
+    if not seen.running:
+        what = f"it has no process: {seen.state.words}"
+    elif closed:
+        what = f"it does not listen on port {', '.join(map(str, closed))}"
+    elif health is not None and not health["ok"]:
+        what = health["detail"]
+    else:
+        return None
+    cause = Cause(node, log_path)
+    cause.see(seen.pids)
+    told = cause.tell(seen)
+    return {
+        "line": told.line or short(what),
+        "evidence": f"{node.service.name} does not serve: {what}. {told.evidence}",
     }
 
 
@@ -165,5 +200,5 @@ def _file(beside: Beside) -> dict:
         "mode": f"{stat.S_IMODE(status.st_mode):04o}",
         "uid": status.st_uid,
         "gid": status.st_gid,
-        "writable": {"ok": why_not is None, "detail": why_not or ""},
+        "writable": {"ok": False, **why_not._asdict()} if why_not else {"ok": True, "detail": ""},
     }

@@ -10,6 +10,7 @@ import contextlib
 import os
 import signal
 import time
+from collections.abc import Iterable
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.addresses import Endpoints
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import heritage, hold, launch, staging, switching
@@ -17,6 +18,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.command impo
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.epoch import Run
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.probe import Look
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import Process
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
 _FIRST_POLL_SECONDS = 0.02
@@ -24,7 +26,38 @@ _LAST_POLL_SECONDS = 0.25
 _KILLED_SECONDS = 10.0
 # A socket closes with its process, but the kernel needs time to clean up.
 _PORT_SECONDS = 3.0
-_FIND_IT = "On the node, ss -tnp shows to root which process has them. Stop it, then run the playbook again."
+_FIND_IT = "On the node, ss -tnp shows to root which process has them. Stop it."
+# After this many new processes without a moment between them, the service is not going to be seen gone.
+_RESTARTS = 5
+PAUSE_IT = (
+    "Pause what restarts it, such as a watchdog, monit, cron or a unit's Restart=, or stop the service by a command"
+    " that keeps it down, such as sv down or monit stop."
+)
+
+
+class Restarts:
+    """The processes that something has started although the node was held. Each may be ended, as in a stop."""
+
+    def __init__(self, node: Node):
+        self.pids: list[int] = []
+        self._node = node
+        self._asked: set[Process] = set()
+
+    def end(self, look: Look, processes: Iterable[Process]) -> None:
+        """Send SIGTERM, once, to those ``processes`` that are proved to be the service's own."""
+        chosen = set(processes)
+        pids = {process.pid for process in chosen}
+        self.pids += sorted({process.pid for process in chosen if process.parent not in pids} - set(self.pids))
+        new = chosen.intersection(self._node.probe.proved(look)) - self._asked
+        self._asked |= new
+        _signal(self._node, new, signal.SIGTERM)
+
+    @property
+    def found(self) -> str:
+        return f"Something restarts {self._node.service.name}: it has started process {_list(self.pids)}."
+
+    def refusal(self, look: Look) -> Refusal:
+        return Refusal("node-still-running", f"{self.found} Its manager says: {look.state.words}.", PAUSE_IT)
 
 
 def would_change(node: Node, stop: bool, planned: list[dict]) -> bool:
@@ -36,7 +69,10 @@ def would_change(node: Node, stop: bool, planned: list[dict]) -> bool:
     return would_hold or (stop and (look.running or look.state.active))
 
 
-def go_offline(node: Node, run: Run, progress: dict, stop: bool, planned: list[dict], version: dict | None) -> None:
+def go_offline(
+    node: Node, run: Run, progress: dict, stop: bool, planned: list[dict], version: dict | None,
+    restarts: Restarts | None = None,
+) -> None:  # fmt: skip
     """Hold the node if it is not held, and with ``stop`` stop its service if it runs and wait until it is gone.
 
     Call under the node's lock. ``progress`` records the work done, even if Refusal is raised: ``changed``, ``held``,
@@ -47,7 +83,9 @@ def go_offline(node: Node, run: Run, progress: dict, stop: bool, planned: list[d
     _require_staged_fits(node, marker)
     look = _look_before(node, marker, planned)
     if marker is None:
-        seen, was_running = _seen_before(node, look, planned)
+        kept = kept_sight(node, look)
+        seen = kept["seen"] if kept else node.probe.describe(look, planned)
+        was_running = kept["was_running"] if kept else look.running
         heritage.keep(node, look)
         seen = {**seen, "atlasdb_version": version} if version else seen
         hold.take(node.install, run, seen, was_running)
@@ -58,7 +96,7 @@ def go_offline(node: Node, run: Run, progress: dict, stop: bool, planned: list[d
     progress.update(held=True, seen=seen)
     if stop and (look.running or look.state.active):
         progress["changed"] = True
-        stop_service(node, seen, planned)
+        stop_service(node, seen, planned, restarts)
 
 
 def _look_before(node: Node, marker: dict | None, planned: list[dict]) -> Look:
@@ -70,16 +108,13 @@ def _look_before(node: Node, marker: dict | None, planned: list[dict]) -> Look:
     return look
 
 
-def _seen_before(node: Node, look: Look, planned: list[dict]) -> tuple[dict, bool]:
-    """A description of the service, and whether it runs.
+def kept_sight(node: Node, look: Look) -> dict | None:
+    """The record whose ``seen`` and ``was_running`` stand for a node that is down with the file that a run gave it.
 
-    If the node was held, given a new file and not started since, both date from before that hold.
+    None for any other node: it is described as it is now.
     """
-    record = switching.read_record(node.install)
-    done = (switching.SWITCHED, switching.REVERSED)
-    if not look.running and record and record.get("seen") and switching.is_done(node.install, record, done, None):
-        return record["seen"], record["was_running"]
-    return node.probe.describe(look, planned), look.running
+    record = None if look.running else switching.in_place(node.install)
+    return record if record and record.get("seen") else None
 
 
 def recall(node: Node, progress: dict) -> None:
@@ -107,37 +142,43 @@ def _take_again(node: Node, marker: dict, look: Look, progress: dict) -> None:
         progress["noticed"].append(f"Process {_list(late)} had been started although the node was held.")
 
 
-def stop_service(node: Node, seen: dict, planned: list[dict] | None = None) -> None:
+def stop_service(node: Node, seen: dict, planned: list[dict] | None = None, restarts: Restarts | None = None) -> None:
     """Stop the service through its manager.
 
     A stop script believes its pid file, so it is not run if that names another process. The service's proved processes
     get SIGTERM after half the timeout, and SIGKILL at the end if the inventory allows it. The manager's output is
-    reported only if /proc does not confirm that the service is gone.
+    reported only if /proc does not confirm that the service is gone. What is started in their place gets SIGTERM at
+    once, and is added to ``restarts``.
     """
-    service = node.service
+    service, restarts = node.service, restarts or Restarts(node)
     stranger = node.probe.stranger(node.probe.look(seen), planned)
     if stranger is not None:
         raise stranger
     began = time.monotonic()
     command = _ask_to_stop(node, seen, began + service.stop_timeout / 2)
-    if _is_gone(node, seen, command, began + service.stop_timeout / 2):
+    if _is_gone(node, seen, command, began + service.stop_timeout / 2, restarts):
         return
     outcome = command.poll(0)
     if outcome is None or outcome.status is not None:
         _send(node, seen, planned, signal.SIGTERM)
-        if _is_gone(node, seen, command, began + service.stop_timeout):
+        if _is_gone(node, seen, command, began + service.stop_timeout, restarts):
             return
         outcome = command.poll(0)
         command.kill()
         if service.stop_kill:
             _send(node, seen, planned, signal.SIGKILL)
-            if _is_gone(node, seen, command, time.monotonic() + _KILLED_SECONDS):
+            if _is_gone(node, seen, command, time.monotonic() + _KILLED_SECONDS, restarts):
                 return
     said = f": {outcome}" if outcome else f" had not ended after {service.stop_timeout} s"
     look = node.probe.look(seen)
     spared = sorted(process.pid for process in set(look.processes) - set(node.probe.proved(look, planned)))
     unproved = f" Process {_list(spared)} got no signal: it is not proved to be the service's own." if spared else ""
-    raise _still_running(node, look, f" The stop command{said}.{unproved}")
+    do = None
+    if outcome is not None and outcome.status in (None, 126, 127):
+        do = "Correct the stop command: it cannot be run."
+    elif spared:
+        do = f"See what process {_list(spared)} is. End it if it is the service's; if not, correct atlasdb_pid_file."
+    raise still_running(node, look, seen, f" The stop command{said}.{unproved}", restarts, do)
 
 
 def _ask_to_stop(node: Node, seen: dict, deadline: float) -> Command:
@@ -152,7 +193,7 @@ def _ask_to_stop(node: Node, seen: dict, deadline: float) -> Command:
         time.sleep(_LAST_POLL_SECONDS)
 
 
-def end_restarts(node: Node, seen: dict) -> None:
+def end_restarts(node: Node, seen: dict, restarts: Restarts) -> None:
     """Stop a held service that its manager starts over and over, as after a reboot.
 
     It may never be seen gone, or come up by itself with the next file while its socket stays down.
@@ -160,11 +201,11 @@ def end_restarts(node: Node, seen: dict) -> None:
     if node.manager.restarts_while_held:
         look = node.probe.look(seen)
         if look.state.active and not node.probe.of_before(look.processes, seen):
-            stop_service(node, seen)
+            stop_service(node, seen, None, restarts)
 
 
-def _is_gone(node: Node, seen: dict, command: Command, deadline: float) -> bool:
-    """Whether the stop command ends and the service is gone in time."""
+def _is_gone(node: Node, seen: dict, command: Command, deadline: float, restarts: Restarts) -> bool:
+    """Whether the stop command ends and the service is gone in time. Raises Refusal if it is restarted without end."""
     pause = _FIRST_POLL_SECONDS
     while time.monotonic() < deadline:
         outcome = command.poll(pause)
@@ -174,36 +215,77 @@ def _is_gone(node: Node, seen: dict, command: Command, deadline: float) -> bool:
                 return True
             if outcome.status is None:
                 break
+            if node.probe.is_restarted(look, seen):
+                _end_restarted(look, restarts)
+                pause = _FIRST_POLL_SECONDS
             time.sleep(pause)
         pause = min(2 * pause, _LAST_POLL_SECONDS)
     return False
 
 
+def _end_restarted(look: Look, restarts: Restarts) -> None:
+    restarts.end(look, look.processes)
+    if len(restarts.pids) > _RESTARTS:
+        raise restarts.refusal(look)
+
+
 def _send(node: Node, seen: dict, planned: list[dict] | None, number: signal.Signals) -> None:
     """Send the signal to each live process that is proved to be the service's own."""
-    for process in node.probe.proved(node.probe.look(seen), planned):
+    _signal(node, node.probe.proved(node.probe.look(seen), planned), number)
+
+
+def _signal(node: Node, processes: Iterable[Process], number: signal.Signals) -> None:
+    for process in processes:
         with contextlib.suppress(ProcessLookupError):  # it ended meanwhile
             if (now := node.processes.get(process.pid)) and now.start == process.start:
                 os.kill(process.pid, number)
 
 
-def _still_running(node: Node, look: Look, more: str) -> Refusal:
+def still_running(node: Node, look: Look, seen: dict, more: str, restarts: Restarts, do: str | None) -> Refusal:
+    """The refusal for a held node that has a process. ``do`` is the advice for one that is only slow to end."""
+    if node.probe.is_restarted(look, seen):
+        restarts.pids += [pid for pid in [look.main or look.pids[0]] if pid not in restarts.pids]
+        return restarts.refusal(look)
+    return _still_running(node, look, more, do)
+
+
+def _still_running(node: Node, look: Look, more: str, do: str | None = None) -> Refusal:
     who = f"Process {_list(look.pids)} of {node.service.name} is" if look.pids else f"{node.service.name} may be"
     suspended = " ".join(map(str, node.probe.suspended(look)))
-    do = f"It is suspended: kill -CONT {suspended} lets it end. Then run the playbook again." if suspended else None
+    do = f"It is suspended: kill -CONT {suspended} lets it end." if suspended else do
     return Refusal("node-still-running", f"{who} alive; its manager says: {look.state.words}.{more}", do)
 
 
-def prove(node: Node, store: Endpoints | None) -> list[dict]:
-    """The proofs that the node is down and stays down. Raises Refusal. Changes nothing.
+def require_held(node: Node, marker: dict | None) -> dict:
+    """As ``hold.require_intact``, and says so if the node runs again with its old file."""
+    if marker is not None and hold.is_original(node.install, marker):
+        look = node.probe.look(marker["seen"])
+        if node.probe.is_restarted(look, marker["seen"]):
+            raise Refusal(
+                "hold-impossible",
+                f"{node.install.path} has been rewritten while the node was held: its old file was put back, and it"
+                f" was started (process {_list(look.pids)}).",
+                "Stop the node now, and pause whoever did that, usually configuration management.",
+            )
+    return hold.require_intact(node.install, marker)
+
+
+def prove(node: Node, store: Endpoints | None, restarts: Restarts | None = None) -> list[dict]:
+    """The proofs that the node is down and stays down. Raises Refusal.
 
     With ``store``, the key-value service's endpoints, also prove that nothing on the host is connected to them.
+    Changes nothing, except that with ``restarts`` it ends what has been started since the stop.
     """
-    marker = hold.require_intact(node.install, hold.read_marker(node.install))
+    marker = require_held(node, hold.read_marker(node.install))
     seen = marker["seen"]
     look = node.probe.look(seen)
+    deadline = time.monotonic() + node.service.stop_timeout
+    while restarts and node.probe.is_restarted(look, seen) and time.monotonic() < deadline:
+        _end_restarted(look, restarts)
+        time.sleep(_FIRST_POLL_SECONDS)
+        look = node.probe.look(seen)
     if look.running:
-        raise _still_running(node, look, "")
+        raise still_running(node, look, seen, "", restarts or Restarts(node), None)
     deadline = time.monotonic() + _PORT_SECONDS
     while look.listening:
         if time.monotonic() > deadline:
@@ -211,7 +293,7 @@ def prove(node: Node, store: Endpoints | None) -> list[dict]:
         time.sleep(_LAST_POLL_SECONDS)
         look = node.probe.look(seen)
     unconnected = [_prove_unconnected(node, store, seen)] if store else []
-    hold.require_intact(node.install, marker)
+    require_held(node, marker)
     ports = f", nothing listens on {_list(look.ports)}" if look.ports else ""
     before = _list([process["pid"] for process in seen["pids"]])
     gone = f"process {before} is gone" if before else "no process was seen"

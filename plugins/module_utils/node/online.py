@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import time
+from typing import NamedTuple
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import (
     disk,
@@ -18,12 +19,14 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node import (
     switching,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.as_service import resolve_for
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.cause import Cause
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.command import Command
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.cause import Cause, short
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.command import Command, Outcome
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.epoch import Run
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.names import is_hold
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.offline import Restarts
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.probe import Look
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import Process, descendants
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.rewriting import SAME, UNDONE, Rewritten, Watch
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
@@ -38,13 +41,25 @@ _END_SECONDS = 60
 _POLL_SHARE = 0.1
 # A service counts as dead if it has no process for this long after its start command has ended.
 _GONE_SECONDS = 5.0
-_WHO_CHANGED_IT = (
-    "Find who changed the file, usually configuration management, and stop that. Then run the playbook again."
-)
-_CHECK_COMMAND = (
-    "Fix what the node's log says. If it shows no start, correct atlasdb_start_command. Then run the playbook again."
+# A service whose process was replaced this often during one start is restarted by something else.
+_REPLACED = 2
+_WHO_CHANGED_IT = "Find who changed the file, usually configuration management, and stop that."
+_SEE_LOG = "Fix what the node's log says, on the node or in the inventory."
+_CHECK_COMMAND = "Fix what the node's log says. If it shows no start, correct atlasdb_start_command."
+_MAY_BE_SLOW = f"{_SEE_LOG} If it only starts slowly, raise atlasdb_start_timeout."
+_SLOW_TO_END = (
+    "It was told to end. See in its log why it takes so long, or end it with kill and its number. Once it has ended,"
+    " the node is down until a run starts it."
 )
 _DONE = (switching.SWITCHED, switching.REVERSED)
+
+
+class _Missing(NamedTuple):
+    """``what`` keeps a node from serving, what to ``do`` about it, and the refusal's ``code``."""
+
+    what: str
+    do: str = _SEE_LOG
+    code: str = "node-unhealthy"
 
 
 def require_handover(handover: dict, run: Run) -> None:
@@ -58,7 +73,9 @@ def require_handover(handover: dict, run: Run) -> None:
         )
 
 
-def switch_in(node: Node, run: Run, effects: bool, looked_at: dict | None = None) -> bool:
+def switch_in(
+    node: Node, run: Run, effects: bool, looked_at: dict | None = None, restarts: Restarts | None = None
+) -> bool:
     """Put the staged files in place, and return whether that was needed.
 
     Without ``effects``, only check, with the same refusals. ``looked_at`` has the hashes of TimeLock files that are in
@@ -71,16 +88,17 @@ def switch_in(node: Node, run: Run, effects: bool, looked_at: dict | None = None
     record = switching.read_record(node.install)
     if switching.is_done(node.install, record, _DONE, marker) and not _another_is_staged(node, record):
         return _clear(node, effects)
-    about, runtime = switching.plan_switch(node, marker)
-    if _await_end(node, marker, effects):
-        return switch_in(node, run, effects, looked_at)  # the files may have changed during the wait
+    about, runtime = switching.plan_switch(node, offline.require_held(node, marker))
+    if _await_end(node, marker, effects, restarts or Restarts(node)):
+        # The files may have changed during the wait.
+        about, runtime = switching.plan_switch(node, offline.require_held(node, marker))
     if effects:
         switching.switch(node, run, marker, about, runtime)
         switching.clear(node)
     return True
 
 
-def put_back(node: Node, run: Run, effects: bool, kept: bool = False) -> bool:
+def put_back(node: Node, run: Run, effects: bool, kept: bool = False, restarts: Restarts | None = None) -> bool:
     """Restore the kept file, and return whether that was needed. A node that is not held needs nothing.
 
     With ``kept``, the file may be a TimeLock configuration that was switched in before the hold.
@@ -92,22 +110,20 @@ def put_back(node: Node, run: Run, effects: bool, kept: bool = False) -> bool:
         raise Refusal(
             "config-mixed-active",
             f"{node.install.path} is the new configuration, switched in by run {record['run_id']}.",
-            "If status.yml shows the store as invalidated, run migrate.yml again. If not, stop the service, and"
-            " find out why the node has that file.",
+            "If the store is invalidated, that file is right. If it is active, stop the service, and find out why"
+            " the node has that file.",
         )
     if marker is None:
         current = disk.read(node.install.path)
         if current is not None and is_hold(current):
-            raise Refusal("hold-impossible", f"{node.install.path} is a hold, but {node.install.marker} is gone.")
+            found = f"{node.install.path} is a hold, but {node.install.marker} is gone."
+            raise Refusal("hold-impossible", found, hold.WHO_REMOVED_IT)
         return _clear(node, effects)
-    current = disk.read(node.install.path)
-    if current is None or disk.sha256(current) not in (marker["sha256"], marker["hold_sha256"]):
-        found = f"{node.install.path} has been rewritten while the node was held."
-        raise Refusal("hold-impossible", found, hold.GIVE_BACK)
+    _require_hold_or_original(node, marker)
     if not switching.is_done(node.install, record, (switching.PUT_BACK,), marker):
-        never_held = disk.sha256(current) == marker["sha256"] and node.probe.look(marker["seen"]).running
-        if not never_held and _await_end(node, marker, effects):
-            return put_back(node, run, effects, kept)
+        never_held = hold.is_original(node.install, marker) and node.probe.look(marker["seen"]).running
+        if not never_held and _await_end(node, marker, effects, restarts or Restarts(node)):
+            _require_hold_or_original(node, marker)  # the file may have changed during the wait
         if effects and not never_held:
             switching.put_back(node, run, marker)
     if effects:
@@ -115,12 +131,21 @@ def put_back(node: Node, run: Run, effects: bool, kept: bool = False) -> bool:
     return True
 
 
-def prove_configured(node: Node) -> dict:
-    """Prove that the switched-in file is in place and no older process lives. Raises Refusal. Changes nothing."""
+def _require_hold_or_original(node: Node, marker: dict) -> None:
+    if not (hold.is_intact(node.install, marker) or hold.is_original(node.install, marker)):
+        found = f"{node.install.path} has been rewritten while the node was held."
+        raise Refusal("hold-impossible", found, hold.GIVE_BACK)
+
+
+def prove_configured(node: Node, restarts: Restarts | None = None) -> dict:
+    """Prove that the switched-in file is in place and no older process lives. Raises Refusal.
+
+    What was started while the node was held is ended first.
+    """
     record = switching.read_record(node.install)
     if hold.read_marker(node.install) or not switching.is_done(node.install, record, _DONE, None):
         raise Refusal("proof-missing", f"{node.install.path} is not the file that the run put there.", _WHO_CHANGED_IT)
-    Starting(node, []).is_needed()
+    Starting(node, [], restarts=restarts).is_needed()
     detail = f"{node.install.path} is what run {record['run_id']} switched in, and no older process lives"
     return {"kind": "configured", "how": record["how"], "seen_before": record["was_running"], "detail": detail}
 
@@ -143,30 +168,33 @@ def _clear(node: Node, effects: bool) -> bool:
     return switching.clear(node) if effects else not switching.is_clear(node)
 
 
-def _await_end(node: Node, marker: dict, effects: bool) -> bool:
-    """Wait until the service has no process, and return whether there was a wait.
+def _patience(node: Node) -> float:
+    return min(_END_SHARE * node.service.stop_timeout, _END_SECONDS)
 
-    Without ``effects``, check once. Raises Refusal node-still-running.
+
+def _await_end(node: Node, marker: dict, effects: bool, restarts: Restarts) -> bool:
+    """Wait until the processes that the service has now are gone, and return whether there was a wait.
+
+    Those that were started since the stop are ended. Their successors are not waited for, since there may always be
+    one: ``Starting`` ends them. Without ``effects``, check once. Raises Refusal node-still-running.
     """
+    seen = marker["seen"]
     if effects:
-        offline.end_restarts(node, marker["seen"])
-    patience = min(_END_SHARE * node.service.stop_timeout, _END_SECONDS)
-    deadline = time.monotonic() + (patience if effects else 0)
-    waited = False
-    while (look := node.probe.look(marker["seen"])).running:
+        offline.end_restarts(node, seen, restarts)
+    deadline = time.monotonic() + (_patience(node) if effects else 0)
+    look = node.probe.look(seen)
+    awaited, waited = set(look.processes), False
+    while look.running:
+        if not node.probe.is_restarted(look, seen):
+            awaited |= set(look.processes)
+        elif not effects or awaited.isdisjoint(look.processes):
+            break
+        else:
+            restarts.end(look, look.processes)
         if time.monotonic() >= deadline:
-            suspended = " ".join(map(str, node.probe.suspended(look)))
-            raise Refusal(
-                "node-still-running",
-                f"Process {', '.join(map(str, look.pids))} of {node.service.name} is alive, but the node is held; its "
-                f"manager says: {look.state.words}.",
-                f"It is suspended: kill -CONT {suspended} lets it end. Then run the playbook again."
-                if suspended
-                else "It was told to end. See in its log why it takes so long, or end it with kill and its number."
-                " Once it has ended, the node is down: run the playbook again then, which starts it.",
-            )
+            raise offline.still_running(node, look, seen, " The node is held.", restarts, _SLOW_TO_END)
         time.sleep(_LAST_POLL_SECONDS)
-        waited = True
+        look, waited = node.probe.look(seen), True
     return waited
 
 
@@ -188,11 +216,15 @@ class Starting:
     """Starts a node's service and waits until it serves.
 
     The service must connect to one of ``endpoints`` (TimeLock's ``host:port``), unless the list is empty.
-    ``rewritten`` has the files that the start has written anew.
+    ``rewritten`` has the files that the start has written anew, and ``started`` whether the start command was run.
     """
 
-    def __init__(self, node: Node, endpoints: list[str], log_path: str = ""):
+    def __init__(self, node: Node, endpoints: list[str], log_path: str = "", restarts: Restarts | None = None):
         self.rewritten: list[Rewritten] = []
+        self.started = False
+        self._restarts = restarts or Restarts(node)
+        self._mains: set[int] = set()
+        self._while_held = switching.while_held(node)
         self._node = node
         self._cause = Cause(node, log_path)
         self._watch = Watch(node)
@@ -205,23 +237,49 @@ class Starting:
         self._user = (self._seen or {}).get("user")
 
     def is_needed(self) -> bool:
-        """Whether the service is down. Raises Refusal node-still-running if a process predates the switch."""
-        look = self._node.probe.look(self._seen)
-        old = self._older(look)
-        if old:
+        """Whether the service is down, once what was started while the node was held has ended.
+
+        Raises Refusal node-still-running if a process predates the switch.
+        """
+        deadline = time.monotonic() + _patience(self._node)
+        while self._end_strays(look := self._node.probe.look(self._seen)):
+            if time.monotonic() >= deadline:
+                raise self._restarts.refusal(look)
+            time.sleep(_LAST_POLL_SECONDS)
+        if old := self._older(look):
             raise Refusal(
                 "node-still-running",
-                f"Process {', '.join(map(str, old))} of {self._node.service.name} is older than its configuration.",
-                "It may use the old one: stop it by hand, see that it is gone, then run again, which starts the node.",
+                f"Process {', '.join(str(one.pid) for one in old)} of {self._node.service.name} is older than its"
+                " configuration.",
+                "It may use the old one: stop it by hand, and see that it is gone.",
             )
         return not look.running
 
-    def _older(self, look: Look) -> list[int]:
-        return [process.pid for process in look.processes if process.start < self._since]
+    def _older(self, look: Look) -> list[Process]:
+        return [process for process in look.processes if process.start < self._since]
+
+    def _end_strays(self, look: Look) -> bool:
+        """End the processes that began while the node was held, and return whether there are any.
+
+        Nothing tells which file such a process has read, so none counts as the new one. One that is older still is
+        left for the operator to see.
+        """
+        older = self._older(look)
+        if not older or not all(process.start in self._while_held for process in older):
+            return False
+        everything = {process.pid: process for process in look.processes}
+        self._restarts.end(look, [everything[pid] for pid in descendants({one.pid for one in older}, everything)])
+        return True
+
+    def mark_logs(self) -> None:
+        """Let the cause of a failure be only what is logged from now on, also for later looks at the node."""
+        self._cause.logs.mark()
+        switching.note(self._node.install, {switching.LOG_MARKS: self._cause.logs.marks})
 
     def start(self, as_login: bool = False) -> Command:
         """Launch the start command. The caller must pass it to ``await_service``."""
         manager = self._node.manager
+        self.started = True
         manager.before_start()
         return Command(manager.start, manager.folder, False, launch.of_start(self._node, self._user, as_login))
 
@@ -231,15 +289,18 @@ class Starting:
         Raises Refusal node-unhealthy, or node-not-on-timelock if only the connection to TimeLock is missing. Raises
         config-rewritten if the start has undone the configuration, whether the service serves or not.
         """
-        if command is None:
-            self._cause.started_earlier()
         began = last_alive = last_intact = time.monotonic()
         deadline = began + self._node.service.start_timeout
         outcome = None
+        # A process that was there already may end of what it met before, and a stray may have kept ours from starting.
+        owes_start = command is None
         while True:
             looked_at = time.monotonic()
             look = self._node.probe.look(self._seen)
             self._cause.see(look.pids)
+            self._mains |= {look.main} if look.main else set()
+            has_strays = self._end_strays(look)
+            owes_start = owes_start or has_strays
             outcome = outcome or (command.poll(0) if command else None)
             if look.running or look.state.coming or (command and outcome is None):
                 last_alive = looked_at
@@ -250,13 +311,18 @@ class Starting:
                 printed = None if outcome.status is None else command.printed()
                 if launch.wants_root(self._node, command.launch, printed):
                     return self.await_service(self.start(as_login=True))
-            answer = self._node.probe.health(look) if look.running else None
-            well = look.running and (answer is None or answer["ok"])
+            is_idle = given_up and looked_at < deadline and not look.running and (command is None or outcome)
+            if owes_start and is_idle and not self._undone():
+                self.mark_logs()
+                return self.await_service(self.start())
+            answer = self._node.probe.health(look) if look.running and not has_strays else None
+            well = look.running and not has_strays and (answer is None or answer["ok"])
             # The kernel's sockets cost more to look at than anything else here.
             if well or given_up:
                 proof, missing = self._prove(look, answer)
                 if missing is None or given_up or (answer and self._undone()):
                     self._conclude(command, missing, look, outcome)
+                    self._keep_sight(look)
                     return proof, looked_at
             _pause(began)
             # A look reads every process of the host, and so slows the service's start. A health check is cheap.
@@ -265,57 +331,79 @@ class Starting:
                 if not answer["ok"]:
                     _pause(began)
 
-    def _prove(self, look: Look, answer: dict | None) -> tuple[dict, tuple[str, str] | None]:
+    def _prove(self, look: Look, answer: dict | None) -> tuple[dict, _Missing | None]:
         seen = self._node.probe.sight(look)
         listening = seen["listening_own"]
         proof = {"kind": "serving", "since_ticks": self._since, "pids": seen["pids"], "listening": listening}
         if not look.running:
-            return proof, ("node-unhealthy", "it has no process")
+            is_command = self._node.service.manager == "command"
+            return proof, _Missing("it has no process", _CHECK_COMMAND if is_command else _SEE_LOG)
+        if self._end_strays(look):
+            return proof, _Missing("something has started it while it was held", offline.PAUSE_IT)
         if self._older(look):
-            return proof, ("node-unhealthy", "its process is older than its configuration")
+            return proof, _Missing("its process is older than its configuration", "Stop that process by hand.")
         if not look.state.main | look.state.others:
             # The process was found only by its likeness, which the next run may not know.
-            return proof, ("node-unhealthy", "its manager does not see its process")
+            do = "See that its start writes the pid file, and that atlasdb_pid_file names that file."
+            return proof, _Missing("its manager does not see its process", do)
         closed = sorted(set(self._node.service.ports) - set(listening))
         if closed:
-            return proof, ("node-unhealthy", f"it does not listen on port {', '.join(map(str, closed))}")
+            taken = "Another process has that port: ss -tlnp shows it to root. Stop that process."
+            do = taken if set(closed) & set(seen["listening"]) else _MAY_BE_SLOW
+            return proof, _Missing(f"it does not listen on port {', '.join(map(str, closed))}", do)
         proof["health"] = answer
         if answer is not None and not answer["ok"]:
-            return proof, ("node-unhealthy", answer["detail"])
+            return proof, _Missing(answer["detail"], _MAY_BE_SLOW)
         if self._endpoints:
             addresses = resolve_for(self._node, look, self._endpoints)
             proof["timelock"] = sorted({socket["remote"] for socket in seen["sockets"]} & addresses)
             if not proof["timelock"]:
-                return proof, ("node-not-on-timelock", f"it holds no connection to any of {', '.join(self._endpoints)}")
+                what = f"it holds no connection to any of {', '.join(self._endpoints)}"
+                do = "Fix what the node's log and configuration show, on the node or in the inventory."
+                return proof, _Missing(what, do, "node-not-on-timelock")
         return proof, None
+
+    def _keep_sight(self, look: Look) -> None:
+        """Remember a service that was down at its hold, and so has not been seen before."""
+        record = switching.in_place(self._node.install)
+        if record and not record["was_running"]:
+            seen = {**(record.get("seen") or {}), **self._node.probe.describe(look)}
+            switching.note(self._node.install, {"seen": seen, "was_running": True})
 
     def _undone(self) -> bool:
         self.rewritten = self._watch.rewritten()
         return any(one.how == UNDONE for one in self.rewritten)
 
-    def _conclude(self, command: Command | None, missing: tuple[str, str] | None, look: Look, outcome: object) -> None:
+    def _conclude(self, command: Command | None, missing: _Missing | None, look: Look, outcome: Outcome | None) -> None:
         """Let go of the command, and raise Refusal unless nothing is ``missing`` and the configuration is intact."""
         undone = self._undone()
         if command:
             # A command that hangs without a service would keep the node's lock, and might start the service later.
             (command.leave if look.running else command.kill)()
             self._watch.note(self.rewritten)
-            stays = self._outlive_login(command.launch, look)
-            missing = missing or (None if stays else ("node-unhealthy", "it ends when Ansible logs out, by logind"))
+            if not self._outlive_login(command.launch, look) and missing is None:
+                do = "Let Ansible become root, or run on the node: loginctl enable-linger, with the login's name."
+                missing = _Missing("it ends when Ansible logs out, by logind", do)
         if missing is None and not undone:
             return
         name = self._node.service.name
         ended = f" The start command: {outcome or 'it has not ended'}." if command else ""
-        said = f"Its manager says: {look.state.words}.{ended}"
-        said += self._cause.sentences(command.printed() if command else "")
+        told = self._cause.tell(look, command.printed() if command else "", outcome.status if outcome else None)
+        said = f"Its manager says: {look.state.words}.{ended} {told.evidence}"
         paths = " and ".join(one.path for one in self.rewritten if one.how != SAME)
         if missing is None or undone:
             found = f"The start of {name} has rewritten {paths}, and undone what this run had put there."
             raise Refusal("config-rewritten", f"{found} {self._take_down()}" + (f" {said}" if missing else ""))
-        code, what = missing
+        line, do = told.line, missing.do
+        if outcome is not None and outcome.status in (None, 126, 127) and not look.running:
+            line = line or short(f"the start command {outcome}")
+            do = "Correct the start command, or install the program that it calls."
+        found = f"{name} does not serve after its start: {missing.what}" + (f": {line.rstrip('.')}." if line else ".")
+        if len(replaced := self._mains - set(look.pids)) >= _REPLACED:
+            found += f" Something restarts it: {len(replaced)} of its processes have ended."
+            do = f"{_SEE_LOG} {offline.PAUSE_IT}"
         rewritten = f" The start has rewritten {paths}." if paths else ""
-        do = _CHECK_COMMAND if self._node.service.manager == "command" and not look.running else None
-        raise Refusal(code, f"{name} does not serve after its start: {what}.{rewritten} {said}", do)
+        raise Refusal(missing.code, f"{found}{rewritten} {said}", disk.FREE_SPACE if told.is_full else do)
 
     def _outlive_login(self, how: launch.Launch, look: Look) -> bool:
         """Take the service out of any session that it is still in, and return whether it outlives that."""
@@ -335,9 +423,13 @@ class Starting:
 
     def _take_down(self) -> str:
         """Stop a service that may take its timestamps from the wrong place, and say how that went."""
+        restarts = Restarts(self._node)
         try:
-            offline.stop_service(self._node, self._node.probe.describe(self._node.probe.look(self._seen)))
+            seen = self._node.probe.describe(self._node.probe.look(self._seen))
+            offline.stop_service(self._node, seen, None, restarts)
         except Refusal as refusal:
             return f"Stop it now: it may issue timestamps that were issued before. {refusal.found}"
         self._watch.restore()
+        if restarts.pids:
+            return f"{restarts.found} Pause that now: it may issue timestamps that were issued before."
         return "The service is stopped, and has this run's file again."

@@ -9,16 +9,26 @@ from __future__ import annotations
 import array
 import fcntl
 import os
+import shlex
 import stat
+from typing import NamedTuple
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import program
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk, program
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.file_view import mounts_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import Processes
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
 # From linux/fs.h, for architectures with the generic ioctl numbers. Elsewhere the call fails and gives no flags.
 _FS_IOC_GETFLAGS = 0x80086601
-_IMMUTABLE_OR_APPEND_ONLY = 0x10 | 0x20
+_ATTRIBUTES = {0x10: ("immutable", "i"), 0x20: ("append-only", "a")}
+_SPARE_BYTES = 65536
+
+
+class Obstacle(NamedTuple):
+    """What keeps a file from being replaced, as a part of a sentence, and what to ``do`` about it."""
+
+    detail: str
+    do: str
 
 
 def is_mount(path: str, mountinfo: str = "/proc/self/mountinfo") -> bool:
@@ -41,19 +51,35 @@ def require_plain(path: str) -> None:
         raise Refusal("hold-impossible", f"{path} is a mount point: a file cannot be renamed over it.")
 
 
-def why_not_writable(path: str) -> str | None:
+def why_not_writable(path: str) -> Obstacle | None:
     """Why a file of this size could not be put beside ``path`` and renamed over it; None if it could."""
     folder = os.path.dirname(path)
     found = os.stat(path)
-    if not os.access(folder, os.W_OK | os.X_OK):
-        return f"{folder} is not writable for this login, or mounted read-only"
-    if os.geteuid() not in (0, found.st_uid):
-        return f"{path} belongs to uid {found.st_uid}, and this login cannot make a file that does"
     for name in (path, folder):
-        if _flags(name) & _IMMUTABLE_OR_APPEND_ONLY:
-            return f"{name} is immutable or append-only (chattr)"
-    space = os.statvfs(folder)
-    if space.f_bavail * space.f_frsize < 2 * found.st_size + 65536:
+        for flag, (what, letter) in _ATTRIBUTES.items():
+            if _flags(name) & flag:
+                do = f"As root on the node, run: chattr -{letter} {shlex.quote(name)}. Set it again after the run."
+                return Obstacle(f"{name} is {what} (chattr +{letter})", do)
+    if not os.access(folder, os.W_OK | os.X_OK):
+        if os.statvfs(folder).f_flag & os.ST_RDONLY:
+            return Obstacle(f"{folder} is mounted read-only", disk.REMOUNT)
+        return Obstacle(f"{folder} is not writable for this login", disk.BECOME)
+    if os.geteuid() not in (0, found.st_uid):
+        detail = f"{path} belongs to uid {found.st_uid}, and this login cannot make a file that does"
+        return Obstacle(detail, "Let Ansible become root, or the file's owner: set ansible_become.")
+    full = why_full(folder, 2 * found.st_size)
+    return Obstacle(full, disk.FREE_SPACE) if full else None
+
+
+def why_full(folder: str, needed: int = 0) -> str | None:
+    """Why the disk of ``folder`` has no room for ``needed`` bytes and a few more; None if it has, or does not tell."""
+    try:
+        space = os.statvfs(folder)
+    except OSError:
+        return None
+    if not space.f_blocks or space.f_flag & os.ST_RDONLY:
+        return None
+    if space.f_bavail * space.f_frsize < needed + _SPARE_BYTES:
         return f"{folder} has only {space.f_bavail * space.f_frsize} bytes left"
     if space.f_files and not space.f_favail:
         return f"{folder} has no inode left"

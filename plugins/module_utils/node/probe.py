@@ -219,6 +219,14 @@ class Probe:
         known = self._remembered(remembered, {process.pid: process for process in processes})
         return [process for process in processes if process.pid in known]
 
+    def is_restarted(self, look: Look, remembered: dict) -> bool:
+        """Whether the service runs, and none of its processes was there when ``remembered`` was seen.
+
+        What a unit runs to clean up after its main process is no restart.
+        """
+        is_service = look.running and (look.main is not None or not look.state.others)
+        return is_service and not self.of_before(look.processes, remembered)
+
     def _remembered(self, remembered: dict, everything: dict[int, Process]) -> set[int]:
         if remembered["boot_id"] != self._processes.boot_id():
             return set()

@@ -15,6 +15,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.plain_file i
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
 _KEYS = ("source_sha256", "sha256", "epoch", "run_id", "mode", "uid", "gid", "with_runtime")
+_STAGE_AGAIN = "Stop whatever changes or removes the dot files in that folder. The next run stages the file anew."
 
 
 @dataclass(frozen=True)
@@ -118,8 +119,8 @@ def require_staged(beside: Beside) -> dict:
     """The note of the staged file. Raises Refusal config-changed if nothing is staged, or the file is damaged."""
     about = read_about(beside)
     if about is None:
-        raise Refusal("config-changed", f"No new configuration is staged beside {beside.path}.")
+        raise Refusal("config-changed", f"No new configuration is staged beside {beside.path}.", _STAGE_AGAIN)
     staged = disk.read(beside.staged)
     if staged is None or disk.sha256(staged) != about["sha256"]:
-        raise Refusal("config-changed", f"{beside.staged} is not the file that was staged.")
+        raise Refusal("config-changed", f"{beside.staged} is not the file that was staged.", _STAGE_AGAIN)
     return about

@@ -6,17 +6,22 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
+from typing import Any
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk, hold, staging
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk, heritage, hold, staging
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.epoch import Run
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.names import Beside
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import GRAIN_SECONDS
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
 SWITCHED = "switched"
 REVERSED = "reversed"
 PUT_BACK = "put back"
+LOG_MARKS = "log_marks"
+"""The record's key for where the logs ended when a run last started the node."""
 _KEYS = ("how", "sha256", "hold_sha256", "service", "epoch", "run_id", "boot_id", "ticks", "was_running")
 
 
@@ -26,8 +31,28 @@ def read_record(beside: Beside) -> dict | None:
     ``how``: switched to TimeLock, reversed from it, or put back. ``sha256``: the file put in place. ``boot_id`` and
     ``ticks`` (clock ticks after boot): when. ``hold_sha256``: the hold that it ended. ``was_running`` and ``seen``: the
     service before that hold. ``embedded``: hashes of the files before the last switch to TimeLock.
+    ``held_ticks``: since when that hold had lain there untouched; releases up to 0.3.0 did not write it.
     """
     return disk.read_json(beside.switched, _KEYS)
+
+
+def public(record: dict[str, Any] | None) -> dict[str, Any] | None:
+    """The record without what stays on the node."""
+    return record and {key: value for key, value in record.items() if key not in (LOG_MARKS, heritage.IN_RECORD)}
+
+
+def note(beside: Beside, more: dict[str, Any]) -> None:
+    """Add what a start has seen to the record, if there is one. A disk without room for that keeps no node down."""
+    record = read_record(beside)
+    if record is not None:
+        with contextlib.suppress(Refusal):
+            disk.write_json(beside.switched, {**record, **more})
+
+
+def in_place(beside: Beside) -> dict[str, Any] | None:
+    """The record, if the node still has the file that a run switched in, gave back or put back; else None."""
+    record = read_record(beside)
+    return record if is_done(beside, record, (SWITCHED, REVERSED, PUT_BACK), None) else None
 
 
 def is_done(beside: Beside, record: dict | None, how: tuple[str, ...], marker: dict | None) -> bool:
@@ -48,11 +73,18 @@ def since(node: Node) -> int:
 
     This is the time of the switch or, if the files are not the switched-in ones, of their last change.
     """
-    record = read_record(node.install)
-    if is_done(node.install, record, (SWITCHED, REVERSED, PUT_BACK), None):
+    if record := in_place(node.install):
         return record["ticks"] if record["boot_id"] == node.processes.boot_id() else 0
     files = [beside.path for beside in (node.install, node.runtime) if beside is not None]
     return node.processes.ticks_at(max(map(disk.changed_at, files)))
+
+
+def while_held(node: Node) -> range:
+    """The ticks of this boot in which the hold lay in the place of the current file."""
+    record = in_place(node.install)
+    if record is None or record["boot_id"] != node.processes.boot_id():
+        return range(0)
+    return range(record.get("held_ticks", record["ticks"]), record["ticks"])
 
 
 def plan_switch(node: Node, marker: dict | None) -> tuple[dict, dict | None]:
@@ -82,7 +114,9 @@ def _plan_runtime(node: Node, about: dict) -> dict | None:
         return None
     if node.runtime is None:
         raise Refusal(
-            "config-changed", f"The new configuration that is staged beside {node.install.path} needs a runtime file."
+            "config-changed",
+            f"The new configuration that is staged beside {node.install.path} needs a runtime file.",
+            "Name it in atlasdb_runtime_config_path.",
         )
     current = disk.read(node.runtime.path)
     if current is not None and disk.sha256(current) == wanted:
@@ -133,13 +167,18 @@ def _record(node: Node, run: Run, how: str, about: dict, marker: dict) -> None:
         embedded = {"install": marker["sha256"], "runtime": runtime["source_sha256"] if runtime else None}
     else:
         embedded = (read_record(node.install) or {}).get("embedded")
+    # ticks_at takes one grain off, and the second is the margin.
+    held_ticks = node.processes.ticks_at(disk.changed_at(node.install.path) + 2 * GRAIN_SECONDS)
+    now = node.processes.now()
     disk.write_json(
         node.install.switched,
         {
             "how": how, "sha256": about["sha256"], "hold_sha256": marker["hold_sha256"],
             "was_running": marker["was_running"], "seen": marker["seen"], "embedded": embedded,
             "service": run.service, "epoch": run.epoch, "run_id": run.run_id,
-            "boot_id": node.processes.boot_id(), "ticks": node.processes.now(),
+            "boot_id": node.processes.boot_id(), "ticks": now,
+            "held_ticks": held_ticks if hold.is_intact(node.install, marker) else now,
+            heritage.IN_RECORD: heritage.without_secrets(node),
         },
     )  # fmt: skip
 

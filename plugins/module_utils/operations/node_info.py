@@ -16,6 +16,7 @@ ARGUMENT_SPEC = {
     **node_arguments(),
     "library_paths": {"type": "list", "elements": "path", "default": []},
     "required_files": {"type": "list", "elements": "path", "default": []},
+    "log_path": {"type": "path"},
     "timelock": {
         "type": "dict",
         "options": {
@@ -30,7 +31,8 @@ ARGUMENT_SPEC = {
 def node_info(module: AnsibleModule, result: dict) -> None:
     parameters = module.params
     node = Node.from_parameters(parameters)
-    result.update(look(node, parameters["library_paths"], parameters["required_files"], parameters["timelock"]))
+    files = parameters["library_paths"], parameters["required_files"]
+    result.update(look(node, *files, parameters["timelock"], parameters["log_path"] or ""))
 
 
 OPERATION = Operation(ARGUMENT_SPEC, node_info)

@@ -16,7 +16,7 @@ from ..node.hold_trial import try_hold
 from ..node.lock import node_lock
 from ..node.module_base import Operation, effect_arguments, run_of
 from ..node.node import Node
-from ..node.offline import go_offline, prove, recall, would_change
+from ..node.offline import PAUSE_IT, Restarts, go_offline, prove, recall, would_change
 
 ARGUMENT_SPEC = {
     **effect_arguments(),
@@ -51,19 +51,24 @@ def node_offline(module: AnsibleModule, result: dict) -> None:
         result["changed"] = state == "tried" or (state != "proved" and would_change(node, stop, planned))
         return
     with node_lock(node.install, run.run_id, parameters["lock_timeout"]):
-        obey(node.install, run)
+        obey(node.install, run, holds=state in ("offline", "held"))
+        restarts = Restarts(node)
         if state in ("proved", "tried"):
             recall(node, result)
         else:
-            go_offline(node, run, result, stop, planned, parameters["atlasdb_version"])
+            go_offline(node, run, result, stop, planned, parameters["atlasdb_version"], restarts)
         if state == "tried":
             result["changed"] = True
             try_hold(node)
         if state == "held":
             return
         elapsed = time.monotonic() - began
-        result["proofs"] = prove(node, store)
+        result["proofs"] = prove(node, store, None if state == "proved" else restarts)
         result["elapsed_at_proof"] = elapsed
+        if restarts.pids:
+            result["changed"] = True
+            result["noticed"].append(restarts.found)
+            module.warn(f"{restarts.found} That has ended, and the node is held. {PAUSE_IT}")
 
 
 OPERATION = Operation(ARGUMENT_SPEC, node_offline)

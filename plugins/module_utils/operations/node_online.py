@@ -15,6 +15,7 @@ from ..node.epoch import Run, obey, require_current
 from ..node.lock import node_lock
 from ..node.module_base import Operation, effect_arguments, run_of
 from ..node.node import Node
+from ..node.offline import PAUSE_IT, Restarts
 from ..node.online import Starting, prove_configured, put_back, require_handover, switch_in, wants_start
 from ..node.rewriting import SETTINGS
 
@@ -38,44 +39,48 @@ def node_online(module: AnsibleModule, result: dict) -> None:
     node, run = Node.from_parameters(parameters), run_of(parameters)
     if parameters["state"] == "timelock":
         require_handover(parameters["handover"], run)
+    restarts = Restarts(node)
     if module.check_mode:
         require_current(node.install, run)
-        result["switched"] = result["changed"] = _change(node, run, parameters, effects=False)
+        result["switched"] = result["changed"] = _change(node, run, parameters, restarts, effects=False)
         result["started"] = parameters["start"] and result["switched"]
         return
     with node_lock(node.install, run.run_id, parameters["lock_timeout"]):
         obey(node.install, run)
-        result["switched"] = result["changed"] = _change(node, run, parameters, effects=True)
+        result["switched"] = result["changed"] = _change(node, run, parameters, restarts, effects=True)
         result.update(started=False, proof=None, proofs=[])
         if parameters["start"] and wants_start(node, parameters["state"]):
-            _start(node, module, began, result)
-            heritage.forget(node)
+            _start(node, module, began, result, restarts)
+            heritage.take_off_disk(node)
         elif parameters["state"] == "timelock":
             result["elapsed_at_proof"] = time.monotonic() - began
-            result["proofs"] = [prove_configured(node)]
+            result["proofs"] = [prove_configured(node, restarts)]
         elif not wants_start(node, parameters["state"]):
-            heritage.forget(node)
+            heritage.take_off_disk(node)
+    if restarts.pids:
+        result["changed"] = True
+        module.warn(f"{restarts.found} That has ended, since it began while the node was held. {PAUSE_IT}")
 
 
-def _change(node: Node, run: Run, parameters: dict, effects: bool) -> bool:
+def _change(node: Node, run: Run, parameters: dict, restarts: Restarts, effects: bool) -> bool:
     if parameters["state"] == "timelock":
-        return switch_in(node, run, effects, parameters["looked_at"])
-    return put_back(node, run, effects, parameters["state"] == "kept")
+        return switch_in(node, run, effects, parameters["looked_at"], restarts)
+    return put_back(node, run, effects, parameters["state"] == "kept", restarts)
 
 
-def _start(node: Node, module: AnsibleModule, began: float, result: dict) -> None:
+def _start(node: Node, module: AnsibleModule, began: float, result: dict, restarts: Restarts) -> None:
     parameters = module.params
     endpoints = parameters["timelock_endpoints"] if parameters["state"] == "timelock" else []
-    starting = Starting(node, endpoints, parameters["log_path"] or "")
-    command = None
-    if starting.is_needed():
-        result.update(started=True, changed=True)
-        command = starting.start()
+    starting = Starting(node, endpoints, parameters["log_path"] or "", restarts)
+    is_down = starting.is_needed()
+    if is_down or result["switched"]:
+        starting.mark_logs()
     try:
-        result["proof"], moment = starting.await_service(command)
+        result["proof"], moment = starting.await_service(starting.start() if is_down else None)
     finally:
+        result.update(started=starting.started, changed=result["changed"] or starting.started)
         result["rewritten"] = [one._asdict() for one in starting.rewritten]
-    if warning := command and starting.other_user(result["proof"]):
+    if warning := starting.started and starting.other_user(result["proof"]):
         module.warn(warning)
     for one in starting.rewritten:
         module.warn(f"The start of {node.service.name} has rewritten {one.path}, with {SETTINGS[one.how]} settings.")

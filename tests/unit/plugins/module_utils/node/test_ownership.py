@@ -129,7 +129,7 @@ def test_a_process_is_gone_by_its_number_and_its_start_and_no_other_like_it_may_
     host.start(OWN, "billing", start=200)
     assert [proof["kind"] for proof in offline.prove(host.node(), None)] == ["hold", "process"]
     host.start(OTHER, "java", str(host.config))
-    assert f"Process {OTHER} " in refused(offline.prove, host.node(), None).found
+    assert f"has started process {OTHER}." in refused(offline.prove, host.node(), None).found
 
 
 def test_a_service_that_reads_a_hard_link_is_not_held(host):
