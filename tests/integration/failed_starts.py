@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import shlex
+import sys
 
 from fleet import Fleet
 from lab.service import Node
@@ -36,6 +37,20 @@ def hang(node: Node) -> None:
     """Its process lives and never serves, if its configuration is for TimeLock."""
     started = f'setsid {node.command()} --start-seconds 3600 >/dev/null 2>&1 </dev/null & echo $! >"$PID_FILE"'
     _before_start(node, f"if {_has(node, 'serversList')}; then {started}; exit; fi")
+
+
+def break_start(node: Node) -> None:
+    """Its start ends with 127, whatever its configuration."""
+    _before_start(node, "no-such-java || exit")
+
+
+def die_soon(node: Node, text: str = "serversList", seconds: float = 3) -> None:
+    """It serves, and ends so many seconds later with CAUSE in its log, if its configuration has that text."""
+    serves = f"{sys.executable} -c 'import urllib.request as u; u.urlopen(\"{node.url}/health\")'"
+    end = f"until {serves}; do sleep 0.5; done; sleep {seconds}; echo ERROR {CAUSE} >>{node.log_path}; kill -9 $0"
+    started = f'setsid {node.command()} >>{node.log_path} 2>&1 </dev/null & echo $! >"$PID_FILE"'
+    killer = f"setsid timeout 120 sh -c {shlex.quote(end)} $! >/dev/null 2>&1 </dev/null &"
+    _before_start(node, f"if {_has(node, text)}; then {started}; {killer} exit; fi")
 
 
 def copy_over_configuration(node: Node) -> None:

@@ -12,7 +12,6 @@ import pytest
 
 from fleet import ACTIVE, INVALIDATED, Fleet, fleet, lab, new_lab
 from lab.callback.breakpoints import moment_of
-from lab.layout import QUORUM
 from lab.service import Node, Service
 from window_faults import behind_ssh
 
@@ -87,7 +86,6 @@ def test_a_way_back_goes_on_without_it_and_where_too_few_are_left_to_elect_a_lea
     with fleet(lab, tmp_path, 2, rate=3) as services:
         gone = Destroyed(services, tmp_path, atlasdb_start_timeout=10)
         services.migrate()
-        (lab.layout.services / gone.service.name / "shared" / QUORUM).touch()
         with services.paused("begin-reverse_configure", playbook="reverse.yml") as run:
             gone.destroy()
         assert not run.ok

@@ -18,7 +18,7 @@ from lab import by_hand
 from lab.callback.breakpoints import moment_of
 from lab.journal import read_folder
 from lab.lab import Lab
-from lab.layout import POSTGRES, QUORUM
+from lab.layout import POSTGRES
 from lab.service import Node
 
 __all__ = ["lab"]
@@ -38,7 +38,6 @@ def test_as_many_nodes_are_started_first_as_elect_a_leader(lab, tmp_path):
     with fleet(lab, tmp_path, 3) as services:
         services.set(timelock_quiet_seconds=1)
         (service,) = services.services
-        (lab.layout.shared(service.name) / QUORUM).touch()
         services.migrate()
         with services.paused("begin-reverse_start_others", playbook="reverse.yml") as run:
             assert [node.mode() for node in service.nodes] == ["leader", "leader", None]

@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any, Callable, List, NamedTuple
+from typing import Callable, List, NamedTuple
 
 from ..printable import printable
 from .node_state import SERVING, availability, in_words, some_of, states_of
@@ -65,7 +65,7 @@ class Failed(NamedTuple):
         if first and first["code"] not in [one["code"] for one in failures]:
             details.append(f"In the way ({first['code']}): {shortened(first['found'])}")
         advice = remedy(first["do"] if first else failures[0]["do"] if failures else "")
-        details += [*([f"Fix: {advice}"] if advice else []), *(f"Also: {need}" for need in needs)]
+        details += [*([f"To do: {advice}"] if advice else []), *(f"Also: {need}" for need in needs)]
         headline = f"{name} is {state}." if state else f"It is not known whether {name} is up."
         return cls(name, f"{headline} {result}", details, typed, 2 if not is_up else 1 if failures else 0)
 

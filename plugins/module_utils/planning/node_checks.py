@@ -14,6 +14,7 @@ from ..node.hold import GIVE_BACK
 from ..refusal import Refusal
 from .facts import EMBEDDED_MODES, HELD, MIGRATE, RENAME, REVERSE, TIMELOCK, Course, Node, Service
 from .manual_migration import not_seen_before
+from .record_checks import unfinished_other_way
 from .session_visibility import blind, sessions_seen
 
 DOWN = "node-unhealthy-before"
@@ -120,6 +121,8 @@ def _unseen(service: Service, node: Node, course: Course, sound: bool) -> list:
 def never_seen(service: Service, course: Course) -> list:
     """A refusal for nodes that are down, if no run has seen them before. The run could not prove them gone."""
     if service.must_be_healthy or service.request.rehearsal or not service.whole or "sessions" not in service.store:
+        return []
+    if unfinished_other_way(service):
         return []
     # Only the effect on the bound asks for these proofs. A client's own migration has a stricter check.
     to_invalidate = service.state == ACTIVE and not service.record.client_may_migrate

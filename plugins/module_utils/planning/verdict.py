@@ -43,6 +43,9 @@ LEFT_OUT = "left out"
 
 LISTED = "given the list"
 
+AFTER_THE_STEPS = ("steady", "verdict")
+"""Where a service can fail although all steps of its procedure were done."""
+
 DONE = {REVERSE: REVERSED, RENAME: RENAMED, NEW_LIST: LISTED, REHEARSE: REHEARSED}
 _WOULD = {
     REVERSE: WOULD_REVERSE, RENAME: WOULD_RENAME, NEW_LIST: "would get the list", REHEARSE: "would be rehearsed",
@@ -218,8 +221,8 @@ def _failed(plan: dict, service: dict, end: dict, voice: dict, now: dict | None,
         result = "The plan has refused it, and nothing was touched."
     elif end["outcome"] == NOT_BEGUN:
         result = "The run has not begun with it."
-    elif _has_ended_well(voice) and not end["turned_back"]:
-        result = f"It was {goal}, but has not stayed as it should."
+    elif (end["failure"] or {}).get("step") in AFTER_THE_STEPS:
+        result = f"It was {goal}, but has not stayed as the run left it."
     else:
         result = f"It is not {goal}{': the run has taken it back' if end['turned_back'] else ''}."
     causes = [end["failure"]] if end["failure"] else [_told(one) for one in refusals[:1]]
