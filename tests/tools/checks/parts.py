@@ -14,10 +14,13 @@ class Part(NamedTuple):
 
     about: str
     minutes: int
+    is_one_file: bool = False
+    """Whether its tests stand in one file, and must be dealt out singly to use all processors."""
 
 
 PARTS = {
     "faults": Part("rarer faults and refusals of each procedure, on PostgreSQL", 16),
+    "draws": Part("a procedure, a fault and a moment, drawn a hundred times", 25, is_one_file=True),
     "kills": Part("a run killed at each effect of each procedure", 14),
     "cassandra": Part("the procedures on Cassandra, its clusters and its other versions", 11),
     "hosts": Part("every service manager, faults of booted hosts, TimeLock's servers", 15),

@@ -14,6 +14,7 @@ from collections.abc import Callable
 from checkout import BUILD, ROOT
 from checks import fleets, passed
 from checks.outcome import Log
+from checks.parts import PARTS
 
 INTEGRATION = "tests/integration"
 
@@ -96,7 +97,8 @@ def integration(log: Log) -> None:
 
 def long(part: str, log: Log) -> None:
     """The integration tests that are marked as of this part, which all other checks leave out."""
-    _pytest(log, f"long-{part}", [INTEGRATION], 4, f"--long={part}")
+    singly = ["--dist=load"] if PARTS[part].is_one_file else []
+    _pytest(log, f"long-{part}", [INTEGRATION], 4, f"--long={part}", *singly)
 
 
 def told(line: str) -> str | None:
@@ -108,12 +110,12 @@ def told(line: str) -> str | None:
 def _pytest(
     log: Log, suite: str, tests: list[str], processes: int, *more: str, show: Callable[[str], str | None] | None = None
 ) -> None:
-    options = ["-rfEs", "--durations=15", "-q", *more]
+    options = ["-rfEs", "--durations=15", "-q"]
     # The tests of a file share a fleet, so they stay together.
     options += [f"--numprocesses={processes}", "--dist=loadfile", "--no-loadscope-reorder"] if processes > 1 else []
     path = f"{os.environ['ANSIBLE_COLLECTIONS_PATH']}:{ROOT / 'tests'}"
     with fleets.only_run(suite) as env:
-        command = [sys.executable, "-m", "pytest", *options, *tests]
+        command = [sys.executable, "-m", "pytest", *options, *more, *tests]
         log.run(*command, env={**env, "PYTHONPATH": path}, show=show)
 
 
