@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-import calendar
 import contextlib
 import glob
 import os
@@ -16,6 +15,7 @@ import time
 import zlib
 from collections import Counter
 from collections.abc import Iterable
+from datetime import datetime, timezone
 from typing import NamedTuple
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import program, switching
@@ -28,7 +28,7 @@ _FILES = 3
 _LOG_SECONDS = 10
 _RECENT_SECONDS = 3600
 _NO_CAUSE = re.compile(r"\.(gz|zip|xz|zst|hprof|jfr)$|^(gc|requests?|access|metrics?|trace|audit)\b")
-_DATED = re.compile(r".{0,80}?(\d{4})-(0[1-9]|1[0-2])-(\d\d)[T ](\d\d):(\d\d):(\d\d)")
+_DATED = re.compile(r".{0,80}?(\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d)")
 
 
 class Marks(NamedTuple):
@@ -159,9 +159,9 @@ def _from(oldest: float, lines: Iterable[str]) -> str:
     kept, is_old = [], False
     for line in lines:
         if dated := _DATED.match(line):
-            date = (*map(int, dated.groups()), 0, 0, -1)
             with contextlib.suppress(ValueError, OverflowError):  # it is no date
-                is_old = max(calendar.timegm(date), time.mktime(date)) < oldest
+                date = datetime.fromisoformat(dated[1])
+                is_old = max(date.timestamp(), date.replace(tzinfo=timezone.utc).timestamp()) < oldest
         if not is_old:
             kept.append(line)
     return "\n".join(kept)

@@ -280,8 +280,9 @@ def prove(node: Node, store: Endpoints | None, restarts: Restarts | None = None)
     seen = marker["seen"]
     look = node.probe.look(seen)
     deadline = time.monotonic() + node.service.stop_timeout
-    while restarts and node.probe.is_restarted(look, seen) and time.monotonic() < deadline:
-        _end_restarted(look, restarts)
+    while restarts and look.running and not node.probe.of_before(look.processes, seen) and time.monotonic() < deadline:
+        if node.probe.is_restarted(look, seen):  # one that has only just begun shows no evidence yet
+            _end_restarted(look, restarts)
         time.sleep(_FIRST_POLL_SECONDS)
         look = node.probe.look(seen)
     if look.running:

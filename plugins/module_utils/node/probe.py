@@ -222,10 +222,12 @@ class Probe:
     def is_restarted(self, look: Look, remembered: dict) -> bool:
         """Whether the service runs, and none of its processes was there when ``remembered`` was seen.
 
-        What a unit runs to clean up after its main process is no restart.
+        What a unit runs to clean up after its main process is no restart, and nor is a stranger in a pid file.
         """
         is_service = look.running and (look.main is not None or not look.state.others)
-        return is_service and not self.of_before(look.processes, remembered)
+        if not is_service or self.of_before(look.processes, remembered):
+            return False
+        return not any(map(self._processes.get, look.verdict.strangers))
 
     def _remembered(self, remembered: dict, everything: dict[int, Process]) -> set[int]:
         if remembered["boot_id"] != self._processes.boot_id():

@@ -119,6 +119,15 @@ def test_a_process_in_doubt_counts_as_alive_and_gets_no_signal(host):
     assert not host.signals
 
 
+def test_a_stranger_that_the_pid_file_names_after_the_stop_is_no_restart_of_the_service(host):
+    host.start(OWN, has=(LISTENING,))
+    host.hold()
+    host.end(OWN)
+    host.start(OTHER, "billing")
+    host.names(OTHER)
+    assert refused(offline.prove, host.node(), None).found.startswith(f"Process {OTHER} of orders is alive")
+
+
 def test_a_process_is_gone_by_its_number_and_its_start_and_no_other_like_it_may_be_there(host):
     host.start(OWN, "java", str(host.config))
     host.hold()
