@@ -82,7 +82,8 @@ class NodeConfig:
                 what = "a symbolic link" if found["is_symlink"] else "a mount point"
                 raise Refusal("hold-impossible", f"{found['path']} is {what}.")
             if not found["writable"]["ok"]:
-                raise Refusal("config-not-writable", f"{found['path']}: {found['writable']['detail']}.")
+                writable = found["writable"]
+                raise Refusal("config-not-writable", f"{found['path']}: {writable['detail']}.", writable.get("do"))
 
     def read(self, planned: Transformed | None = None) -> ClientConfig:
         """The parsed configuration: the current one, or the ``planned`` one if given."""

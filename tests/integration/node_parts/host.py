@@ -22,7 +22,7 @@ from pathlib import Path
 
 from .in_process import Fault, Running, begin
 
-PASSING = ("since", "seen", "hold_sha256", "boot_id", "ticks")
+PASSING = ("since", "seen", "hold_sha256", "boot_id", "ticks", "held_ticks", "log_marks")
 PARTS = Path(__file__).parent
 RUN = {"epoch": 5, "run_id": "run-5", "operator": "alice@ops"}
 HANDOVER = {"epoch": 5, "run_id": "run-5", "fresh_timestamp": "12345"}
