@@ -81,7 +81,7 @@ def test_a_client_that_does_nothing_is_noticed_and_the_collection_does_the_steps
         assert services.look_at(service) == before
         assert services.store(service)[0] == ACTIVE
         assert (first.mode(), other.mode()) == ("timelock", None)
-        assert any("may still do so: the others stay held" in line for line in run.verdict), run.tail
+        assert any("was started to migrate itself, and may still do so" in line for line in run.verdict), run.tail
         status = services.play("status.yml")
         assert status.ok and any(" unfinished " in line for line in status.said()), status.tail
 

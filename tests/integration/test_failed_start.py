@@ -89,8 +89,8 @@ def test_the_run_says_first_that_the_service_is_up_and_its_report_has_the_outage
 
         run = services.play("migrate.yml")
 
-        (last,) = run.said("Fail the hosts of every service that is not migrated")
-        assert not run.ok and last.startswith(f"{service.name} is up. It is not migrated"), run.tail
+        first, *_more = run.said("Fail the hosts of every service that is not migrated")
+        assert not run.ok and first.startswith(f"{service.name} is up. It is not migrated"), run.tail
         assert done.read_text().split() == ["ran", "ran"]
         services.assert_as_before()
         report, page = services.report()
@@ -141,8 +141,7 @@ def test_a_way_back_that_fails_too_says_both_causes_and_its_advice_brings_the_se
         first, cause, left = _lines_of(run, service)
         assert first.startswith("failed, and is down") and failed_starts.CAUSE in cause, run.tail
         assert "the rollback has failed too" in left and "timelock-not-quiet" in left
-        (last,) = run.said("Fail the hosts of every service that is not migrated")
-        assert last.endswith(f"reverse.yml --limit {node.name}")
+        assert run.last_screen[-1].endswith(f"reverse.yml --limit {node.name}")
         assert failed_starts.follow_advice(services) == "reverse.yml"
         services.assert_as_before()
 

@@ -168,7 +168,7 @@ def test_nodes_stay_held_while_their_login_cannot_be_let_in_again(services):
         run.wait()
     finally:
         run.kill()
-    assert any("could not be let in again, so the nodes stay held" in line for line in run.verdict), run.tail
+    assert any("put back, since the old login could not be let in" in line for line in run.verdict), run.tail
     assert services.store(service)[0] == ACTIVE and logins.rights() == (False, {})
     assert node.config_path.read_text().startswith("# held by") and node.process() is None
     logins.fence()

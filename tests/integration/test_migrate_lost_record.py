@@ -53,7 +53,7 @@ def test_the_report_of_the_run_that_died_is_written_by_the_next(story):
     ends = [services[story.held.name]["end"] for services in reports if story.held.name in services]
     (end,) = [end for end in ends if end["outcome"] == "failed"]
     (node,) = story.held.nodes
-    assert (end["failure"]["step"], end["left"]) == ("stop", f"down, or held: {node.name}")
+    assert end["failure"]["step"] == "stop" and end["left"] == f"told to stop, and not seen to serve again: {node.name}"
 
 
 def test_they_are_migrated_once_somebody_says_why_that_is_no_harm(story):

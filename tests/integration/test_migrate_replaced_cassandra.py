@@ -98,7 +98,7 @@ def test_an_older_copy_is_refused_and_no_node_comes_up_on_it(story):
     assert any(
         "in step 'invalidate': bound-moved: " in line and "put back to an older state" in line for line in said
     ), said
-    assert any("the nodes stay held" in line for line in said), said
+    assert any("no node was put back" in line for line in said), said
     assert (seen.store, seen.mode) == (seen.found, None)
 
 

@@ -90,7 +90,7 @@ def test_a_store_below_ts_is_refused_and_no_node_comes_up_on_it(story):
     assert story.copied[service] < story.ts[service]
     said = _said(story, service)
     assert any("in step 'invalidate': kvs-identity: " in line and "earlier than" in line for line in said), said
-    assert any("the nodes stay held" in line for line in said), said
+    assert any("no node was put back" in line for line in said), said
     assert story.modes[node.name] is None
     assert story.bounds[service] == story.copied[service]
     assert story.after[service] == story.held[service] | {"holders": []}, "the copy knows of no lock"

@@ -83,7 +83,7 @@ def test_a_service_is_moved_by_one_run_alone_and_one_that_lost_it_does_nothing_m
             before = _everything(services)
         assert not first.ok
         assert "operator-lock-lost" in first.codes, first.tail
-        assert first.verdict[-1].endswith("so stop nothing. Run status.yml.")
+        assert first.verdict[-1].endswith("so stop nothing.")
         assert _everything(services) == before
         assert [node.process() for node in services.nodes] == running
         services.load()

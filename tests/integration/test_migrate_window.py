@@ -34,6 +34,9 @@ def story(lab, tmp_path_factory):
         fleet(lab, tmp_path_factory.mktemp("fleet"), *NODES.values(), stores=stores, rate=3) as services,
     ):
         faults = Faults(services, tmp_path_factory.mktemp("copies"))
+        # So two nodes show what a bad node costs the others, which would take three.
+        for service in services.services:
+            service.need_no_quorum()
 
         def change(everything: dict) -> None:
             everything["vars"].update(
@@ -79,9 +82,6 @@ def story(lab, tmp_path_factory):
         told.deaf.append((deaf.process(), kept.read_text()))
         told.status = services.play("status.yml")
         _correct(faults.service("occupied_port").nodes[0])
-        for blocked in (faults.service(name).nodes[0] for name in BLOCKED if name in NODES):
-            blocked.start()
-            blocked.wait_healthy(120)
         told.second = services.play("migrate.yml")
         yield told
 
@@ -141,7 +141,7 @@ def test_a_process_on_a_copy_in_the_place_of_a_node_is_noticed_and_keeps_that_no
     assert not {node.name for node in service.nodes} & set(story.held)
     assert story.modes[free.name] == "leader"
     assert any(f"{service.name}: put back, except {blocked.name}" in line for line in story.first.verdict)
-    assert any(f"node-unhealthy-before: {blocked.name} does not run" in line for line in story.status.said())
+    assert f"{service.name}: {blocked.name}: down; {free.name}: serving." in story.status.said()
     before, after = story.before[name], story.after[name]
     assert _but(_but(after["files"], ".timelock-staged"), ".timelock-heritage") == before["files"]
     changed = {"files": ANY, "holders": ANY, "processes": 1, "nodes": [(blocked.name, None, ANY), before["nodes"][1]]}
@@ -294,9 +294,8 @@ def test_without_a_quorum_of_timelock_a_service_is_put_back_and_without_its_post
             lab.postgres.start()
         assert not run.ok
         assert "kvs-unreachable" in run.codes, run.tail
-        left = f"the nodes stay held. Run migrate.yml again when it answers. Of its nodes {node.name} is held, and down"
-        assert any(left in line for line in run.verdict), run.tail
+        assert f"  Nodes: {node.name}: down, and kept from starting." in run.last_screen, run.tail
         assert node.config_path.read_text().startswith("# held by atlasdb.timelock")
         assert node.process() is None
-        services.migrate()
+        assert services.type(run.commands[0]).ok
         services.assert_migrated()

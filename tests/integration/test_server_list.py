@@ -54,10 +54,10 @@ def test_a_wrong_server_is_named_and_a_corrected_list_comes_to_one_node_after_th
         os.kill(run.process.pid, signal.SIGINT)
         run.wait()
         *_others, down, how, again = run.output.splitlines()
-        assert down.startswith(f"{service.name}: down, or held, since 20"), run.tail
+        assert down.startswith(f"{service.name}: told to stop, and not seen to serve since 20"), run.tail
         assert all(node.name in down for node in services.nodes)
         assert how.startswith("To go on, type") and again.startswith("ansible-playbook ") and "migrate" in again
-        assert any("held, and down, since 20" in line for line in services.play("status.yml").said())
+        assert any(": down since 20" in line for line in services.play("status.yml").said())
         report, page = services.report()
         end = report["services"][service.name]["end"]
         assert (end["outcome"], end["failure"]["step"]) == ("failed", "stop"), end
@@ -146,7 +146,7 @@ def test_no_node_is_stopped_while_another_is_down_and_the_run_fails_until_all_se
     failed_starts.mend(first)
     service.stop()
     said = migrated.play("status.yml").said()
-    assert any("migrated, down" in line for line in said) and f"{service.name}: down: no node serves" in " ".join(said)
+    assert any("migrated, down" in line for line in said) and f"{first.name}, {second.name}: down." in " ".join(said)
     assert failed_starts.follow_advice(migrated) == "server_list.yml"
     migrated.assert_migrated()
 

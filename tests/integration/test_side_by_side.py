@@ -124,8 +124,8 @@ def test_a_file_has_the_lines_of_a_service_that_is_still_down_and_no_control_cha
 def test_a_run_that_is_interrupted_names_each_service_that_is_down(story):
     output = story.interrupted.output
     for service in (story.mistaken, story.others[0]):
-        assert f"{service.name}: down, or held, since " in output, story.interrupted.tail
-    assert f"{story.others[1].name}: down" not in output and "Traceback" not in output
+        assert f"{service.name}: told to stop, and not seen to serve since " in output, story.interrupted.tail
+    assert f"{story.others[1].name}: told to stop" not in output and "Traceback" not in output
 
 
 def test_the_plan_says_how_long_it_will_take_by_what_earlier_services_took_and_the_report_compares(story):

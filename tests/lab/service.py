@@ -15,7 +15,7 @@ import time
 from pathlib import Path
 
 from lab import processes, templates
-from lab.layout import Layout, NodeSettings, ServiceSettings, write_whole
+from lab.layout import NO_QUORUM, Layout, NodeSettings, ServiceSettings, write_whole
 from lab.processes import Process
 
 TESTS = str(Path(__file__).resolve().parent.parent)
@@ -235,6 +235,10 @@ class Service:
     def load(self, rate: float, span: int) -> None:
         """`rate` requests a second for each node (0: none), every other one for a range of `span` timestamps."""
         write_whole(self._layout.shared(self.name) / "load.json", json.dumps({"rate": rate, "span": span}))
+
+    def need_no_quorum(self) -> None:
+        """From now on one node serves by itself, as no real one with a leader block of several does."""
+        (self._layout.shared(self.name) / NO_QUORUM).touch()
 
     def leader(self) -> Node | None:
         """The node that leads now, by the name that the last leader has left."""
