@@ -6,7 +6,10 @@
 from __future__ import annotations
 
 import contextlib
+import shutil
+import time
 from concurrent.futures import ThreadPoolExecutor
+from types import SimpleNamespace
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import (
@@ -15,7 +18,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import
     timestamp_restore,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import CONFIGURED, SERVING, stamp_now
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import postgres_connection
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import postgres, postgres_connection
 
 from module_calls import call
 from node_parts.host import wait_for
@@ -110,3 +113,30 @@ def test_no_invalidation_counts_while_a_synchronous_standby_is_away(database, ha
             assert invalidate(handover, check_mode).get("code") == "kvs-standby-away"
             assert restore(handover, check_mode, **handover.proofs()).get("code") == "kvs-standby-away"
     assert call(timestamp_info, kvs=database.kvs)["state"] == ("invalidated" if made else "active")
+
+
+def test_the_run_that_leaves_the_change_to_a_client_waits_for_the_synchronous_standby_too(database, monkeypatch):
+    monkeypatch.setattr(postgres_connection, "STANDBY_SECONDS", 0)
+    with standby_away(database):
+        result = call(timestamp_info, kvs=database.kvs, await_standbys=True)
+    assert (result.get("code"), result.get("fate_unknown")) == ("kvs-standby-away", True)
+
+
+def test_an_invalidation_waits_for_an_asynchronous_standby_that_is_behind(database, handover, monkeypatch):
+    database.run_as_superuser(f"GRANT pg_read_all_stats TO {database.name}")
+    folder = database.server.folder / "standby"
+    folder.mkdir(mode=0o755)
+    with contextlib.ExitStack() as ending:
+        ending.callback(shutil.rmtree, folder)
+        ending.callback(database.run_as_superuser, f"REVOKE pg_read_all_stats FROM {database.name}")
+        standby = database.server.standby(folder, "127.0.0.2", "far")
+        ending.callback(standby.stop)
+        streams = "SELECT 1 FROM pg_stat_replication WHERE state = 'streaming' AND replay_lsn IS NOT NULL"
+        wait_for(lambda: database.run_as_superuser(streams))
+        standby.pause()
+        # It goes on only when the store waits.
+        monkeypatch.setattr(
+            postgres, "time", SimpleNamespace(monotonic=time.monotonic, sleep=lambda _: standby.resume())
+        )
+        monkeypatch.setattr(postgres, "ASYNCHRONOUS_SECONDS", 60)
+        assert invalidate(handover)["standbys"] == [{"name": "far", "synchronous": False, "has_it": True}]
