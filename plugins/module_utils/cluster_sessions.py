@@ -10,12 +10,13 @@ the look failed, a sentence or None). It has ``pooler`` if the host is one of Po
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from .addresses import AddressSet, spelled, split
-from .pooler_sessions import clients_behind
+from .pooler_sessions import clients_behind, is_named, ports_of
 from .proofs import stamp_now
+from .refusal import Refusal
 from .stores.interface import Store
 
 if TYPE_CHECKING:
@@ -57,7 +58,7 @@ def sessions_of(store: Store, ignore: list, looks: list, pooler: dict | None = N
 
 
 def _sorted_out(told: list, ignore: list) -> dict:
-    ignored = [one for one in told if {"user": one["user"], "application": one["application"]} in ignore]
+    ignored = [one for one in told if is_named(one, ignore)]
     return {"sessions": [one for one in told if one not in ignored], "ignore": ignore, "ignored": ignored}
 
 
@@ -70,9 +71,9 @@ def behind(pooler: dict, seen: Mapping, looks: Sequence[Mapping], entries: Seque
     ends = [*map(split, entries), *(split(one["at"]) for one in clients.sessions if "at" in one)]
     addresses = {address for address, _port in ends}.union(*(host.look["addresses"] for host in clients.hosts))
     place = {
-        "kind": HOSTS if pooler["ports"] else STORE,
+        "kind": HOSTS if ports_of(pooler) else STORE,
         "addresses": sorted(addresses),
-        "ports": sorted({port for _address, port in ends}.union(*pooler["ports"].values())),
+        "ports": sorted({port for _address, port in ends}.union(*ports_of(pooler).values())),
         "hosts": sorted(host.look["host"] for host in clients.hosts),
     }
     return {"sessions": clients.sessions, "view": {**seen["view"], **place, "unseen": clients.unseen, "pooler": pooler}}
@@ -81,9 +82,23 @@ def behind(pooler: dict, seen: Mapping, looks: Sequence[Mapping], entries: Seque
 def listed(consoles: Sequence[Console], seen: Mapping) -> dict:
     """What was ``seen`` at PostgreSQL, with the clients of the ``consoles`` in place of their poolers' sessions."""
     pids = set().union(*(console.pids for console in consoles))
-    direct = [one for one in (*seen["sessions"], *seen["ignored"]) if one["pid"] not in pids]
-    clients = [one for console in consoles for one in console.clients]
-    return {**_sorted_out([*direct, *clients], seen["ignore"]), "server": {**seen["server"], "taken": stamp_now()}}
+    direct = [one for one in (*seen["sessions"], *seen["ignored"]) if one.get("pid") not in pids]
+    for console in consoles:
+        # One pooler may have been asked under two names.
+        known = {(*_key(one), one["user"], one.get("since")) for one in direct}
+        direct += [one for one in console.clients if (*_key(one), one["user"], one.get("since")) not in known]
+    return {**_sorted_out(direct, seen["ignore"]), "server": {**seen["server"], "taken": stamp_now()}}
+
+
+def with_spare_lists(seen: Mapping, read: Callable[[str], Console]) -> dict:
+    """What was ``seen``, with the clients that the spare poolers of its view list. One that lists none is unseen."""
+    consoles, unseen = [], list(seen["view"]["unseen"])
+    for server in seen["view"].get("pooler", {}).get("spare", {}).get("consoles", []):
+        try:
+            consoles.append(read(server))
+        except Refusal as refusal:
+            unseen.append(refusal.found)
+    return {**seen, **(listed(consoles, seen) if consoles else {}), "view": {**seen["view"], "unseen": unseen}}
 
 
 def strangers(sessions: list, known: AddressSet, view: Mapping) -> list:

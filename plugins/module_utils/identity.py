@@ -18,6 +18,8 @@ _SAME = {
 }
 _WHERE_TOLD = {"postgres": ("table_oid",), "cassandra": ()}
 """Keys that an earlier release did not record."""
+_OF_A_START = ("system_identifier", "timeline")
+"""Keys that a server may withhold. They stay as they are for as long as it runs."""
 
 _BOUND = {
     "postgres": ("system_identifier", "database_oid", "schema", "table"),
@@ -32,10 +34,16 @@ def same_kvs(one: dict, other: dict) -> str | None:
     kind = one.get("type")
     if kind not in _SAME or other.get("type") != kind:
         return f"type is {other.get('type')}, and was {kind}"
+    started = one.get("started"), other.get("started")
+    if all(started) and started[0] != started[1]:
+        return "the server was started anew, and withholds what would show that it is the same and has lost nothing"
+    if any(started) and not all(started):
+        return "the server told its identifier, timeline and position one time, and withheld some the other time"
+    implied = _OF_A_START if all(started) else ()
     for key in _SAME[kind]:
-        if one.get(key) is None or one.get(key) != other.get(key):
+        if key not in implied and (one.get(key) is None or one.get(key) != other.get(key)):
             return f"{key} is {other.get(key)}, and was {one.get(key)}"
-    for key in _WHERE_TOLD[kind]:
+    for key in (*implied, *_WHERE_TOLD[kind]):
         if None not in (one.get(key), other.get(key)) and one[key] != other[key]:
             return f"{key} is {other[key]}, and was {one[key]}"
     return _other_hosts(one.get("host_ids") or [], other.get("host_ids") or [])
@@ -53,7 +61,7 @@ def later_identity(before: dict, now: dict) -> None:
     difference = same_kvs(before, now)
     if difference:
         raise Refusal("kvs-identity", f"This is not the store that the run began with: {difference}.")
-    if int(now.get("position", 0)) < int(before.get("position", 0)):
+    if "position" in now and int(now.get("position", 0)) < int(before.get("position", 0)):
         raise Refusal(
             "kvs-identity",
             f"The store is at position {now.get('position')}, earlier than {before.get('position')}, "
@@ -66,4 +74,5 @@ def bound_of(identity: dict) -> str | None:
     kind = identity.get("type")
     if kind not in _PLACE or identity.get(_PLACE[kind]) is None:
         return None
-    return "/".join(str(identity.get(key)) for key in (*_BOUND[kind], "host_ids") if key in identity)
+    server = () if "system_identifier" in identity else ("started",)
+    return "/".join(str(identity.get(key)) for key in (*server, *_BOUND[kind], "host_ids") if key in identity)

@@ -7,11 +7,14 @@
 A pooler is described by ``ports``, the ports that it serves on each of its hosts, and by ``idle``: the sessions, by
 ``user`` and perhaps ``application``, that it may keep although nobody looks at its clients. It has ``consoles`` instead
 if it lists its clients itself. A look is as in cluster_sessions, with the ``servers`` of its host.
+
+Under ``spare`` are the ``ports`` and ``consoles`` of the database's other poolers, which no node is seen to use.
 """
 
 from __future__ import annotations
 
 import ipaddress
+import re
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
@@ -20,6 +23,7 @@ from .addresses import split
 GROUP = "postgres_poolers"
 PGBOUNCER = "pgbouncer"
 _LOCAL_SOCKET = -1
+_ADDED_HOST = re.compile(r" - (?:[0-9a-f.:\[\]]+|unix\S*):[0-9]+\Z")
 
 
 class PoolerHost(NamedTuple):
@@ -61,6 +65,18 @@ class Clients(NamedTuple):
     unseen: list[str]
 
 
+def ports_of(pooler: Mapping) -> dict[str, list[int]]:
+    """The ports of ``pooler`` and of its spare ones, by their hosts."""
+    own, spare = pooler["ports"], pooler.get("spare", {}).get("ports", {})
+    return {host: sorted({*own.get(host, []), *spare.get(host, [])}) for host in {**own, **spare}}
+
+
+def of_nodes(pooler: Mapping | None) -> dict | None:
+    """``pooler`` without its spare ones; None if the nodes use none."""
+    own = {key: value for key, value in (pooler or {}).items() if key != "spare"}
+    return own if any(own.values()) else None
+
+
 def clients_behind(pooler: Mapping, told: Sequence[dict], looks: Sequence[Mapping], server: Mapping) -> Clients:
     """The sessions among ``told`` that are not the pooler's own, and the connections to the pooler.
 
@@ -68,7 +84,7 @@ def clients_behind(pooler: Mapping, told: Sequence[dict], looks: Sequence[Mappin
     """
     by_name = {look["host"]: look for look in looks if look.get("pooler")}
     hosts, unseen = [], []
-    for name, ports in pooler["ports"].items():
+    for name, ports in ports_of(pooler).items():
         if name not in by_name:
             unseen.append(f"Nobody has looked at the sockets of {name}, where the database has a pooler.")
         elif by_name[name]["failed"]:
@@ -107,3 +123,14 @@ def holds(process: Mapping, look: Mapping, session: Mapping, server: Mapping) ->
 def is_loopback(address: str) -> bool:
     """Whether every host has this address, so that it names none."""
     return ipaddress.ip_address(address).is_loopback
+
+
+def own_name(application: str) -> str:
+    """The name that a client gave itself: with application_name_add_host, PgBouncer adds its address and port."""
+    return _ADDED_HOST.sub("", application)
+
+
+def is_named(session: Mapping, entries: Sequence[Mapping]) -> bool:
+    """Whether one of ``entries`` has the ``user`` and the ``application`` of ``session``."""
+    names = (session["application"], own_name(session["application"]))
+    return any({"user": session["user"], "application": name} in entries for name in names)

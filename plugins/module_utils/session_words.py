@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping, Sequence
 
-from .pooler_sessions import GROUP
+from .pooler_sessions import GROUP, own_name
 
 _FIND_IT = "As root on the machine with that address, ss -tnp shows which process has that port. Stop it."
 _LIKE_A_NODE = (
@@ -45,7 +45,7 @@ def advice(sessions: Sequence[Mapping], names: Sequence[Mapping], ignored: Seque
     """What to do about ``sessions``. The line to paste keeps what is ``ignored`` already, and never hides a node."""
     named = [one for one in sessions if one["user"]]
     nodes = like_nodes(named, names)
-    others = [one for one in named if one not in nodes]
+    others = [{**one, "application": own_name(one["application"])} for one in named if one not in nodes]
     said = [
         _FIND_IT,
         _LIKE_A_NODE if nodes else "",

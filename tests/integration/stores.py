@@ -30,3 +30,21 @@ def refused(call, *arguments) -> Refusal:
     with pytest.raises(Refusal) as raised:
         call(*arguments)
     return raised.value
+
+
+@contextlib.contextmanager
+def withheld(database, *names: str):
+    """No login but a superuser may use these functions, views and tables of PostgreSQL's own in the ``database``."""
+    rights = [
+        right
+        for (right,) in database.run_as_superuser(
+            f"SELECT 'EXECUTE ON FUNCTION ' || oid::regprocedure FROM pg_proc WHERE proname = ANY(ARRAY{list(names)})"
+            " AND has_function_privilege('public', oid, 'EXECUTE')"
+            f" UNION SELECT 'SELECT ON ' || relname FROM pg_class WHERE relname = ANY(ARRAY{list(names)})"
+        )
+    ]
+    database.run_as_superuser(*(f"REVOKE {right} FROM PUBLIC" for right in rights))
+    try:
+        yield
+    finally:
+        database.run_as_superuser(*(f"GRANT {right} TO PUBLIC" for right in rights))

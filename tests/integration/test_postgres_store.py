@@ -27,7 +27,7 @@ import documented_statements
 from fleet import wait_for
 from lab import ports
 from store_contract import HOLDER, Contract
-from stores import opened, refused
+from stores import opened, refused, withheld
 
 __all__ = ["opened"]
 
@@ -386,16 +386,40 @@ def test_the_identity_names_server_timeline_database_and_table_and_its_position_
     assert store.identity()["position"] > first["position"] > 0
 
 
-def test_a_login_that_may_not_ask_which_server_this_is_is_told_the_grant_that_helps(database, opened):
-    database.run_as_superuser("REVOKE EXECUTE ON FUNCTION pg_control_system() FROM PUBLIC")
-    store = opened(database.kvs)
-    grant = f"GRANT EXECUTE ON FUNCTION pg_control_system() TO {database.name}"
-    refusal = refused(store.identity)
-    assert (refusal.code, grant in refusal.do) == ("kvs-denied", True)
-    assert store.missing_rights() == [grant]
-    database.run_as_superuser(grant)
-    assert store.missing_rights() == []
-    assert store.identity()["database"] == database.name
+def test_a_login_that_may_ask_neither_which_server_this_is_nor_since_when_it_runs_is_told_a_grant(database, opened):
+    with withheld(database, "pg_control_system", "pg_postmaster_start_time"):
+        store = opened(database.kvs)
+        refusal = refused(store.identity)
+        assert refusal.code == "kvs-denied"
+        database.run_as_superuser(refusal.do.partition("run: ")[2].rstrip("."))
+        assert store.missing_rights() == []
+        assert store.identity()["database"] == database.name
+
+
+@pytest.mark.parametrize(
+    ("closing", "opening", "do"),
+    [
+        ("ROLE {} CONNECTION LIMIT 0", "ROLE {} CONNECTION LIMIT -1", "ALTER ROLE ... CONNECTION LIMIT"),
+        ("DATABASE {} CONNECTION LIMIT 0", "DATABASE {} CONNECTION LIMIT -1", "ALTER DATABASE ... CONNECTION LIMIT"),
+        ("DATABASE {} ALLOW_CONNECTIONS false", "DATABASE {} ALLOW_CONNECTIONS true", "ALLOW_CONNECTIONS"),
+        ("ROLE {} NOLOGIN", "ROLE {} LOGIN", "ALTER ROLE ... LOGIN"),
+        ("ROLE {} VALID UNTIL '2001-01-01'", "ROLE {} VALID UNTIL 'infinity'", "VALID UNTIL"),
+    ],
+)
+def test_a_server_that_turns_the_login_down_gets_the_remedy_of_its_reason(_database, opened, closing, opening, do):
+    with _database.server.connect() as session:
+        session.execute("ALTER " + closing.format(_database.name))
+        try:
+            assert do in refused(opened, _database.kvs).do
+        finally:
+            session.execute("ALTER " + opening.format(_database.name))
+
+
+@pytest.mark.parametrize(("form", "found"), [("{}\n", "ends in a line break"), (" {}", "begins with white space")])
+def test_a_password_with_white_space_around_it_is_called_that(_database, opened, form, found):
+    refusal = refused(opened, {**_database.kvs, "password": form.format(_database.password)})
+    assert (refusal.code, found in refusal.found, "trim" in refusal.do) == ("kvs-denied", True, True)
+    assert _database.password not in str(refusal)
 
 
 def await_alone(database):

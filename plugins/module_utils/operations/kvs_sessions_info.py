@@ -8,11 +8,12 @@ from __future__ import annotations
 
 import time
 from contextlib import closing
+from functools import partial
 
 from ..addresses import AddressSet
 from ..arguments import KVS
 from ..client_config.service_way import DRIVERS_NAME
-from ..cluster_sessions import NODES, listed, sessions_of, strangers, words
+from ..cluster_sessions import NODES, listed, sessions_of, strangers, with_spare_lists, words
 from ..proofs import SERVICE_KIND, stamp_now
 from ..refusal import Refusal
 from ..session_words import AWAIT_THE_LOCK, advice, holders
@@ -58,9 +59,10 @@ def kvs_sessions_info(params: dict, check_mode: bool) -> dict:
             taken = stamp_now()
             identity = store.identity()
             seen = sessions_of(store, params["ignore_sessions"], params["host_looks"], pooler)
+            read = partial(read_console, params["kvs"], database=identity.get("database"))
             if pooler.get("consoles"):
-                consoles = [read_console(params["kvs"], one, identity["database"]) for one in pooler["consoles"]]
-                seen.update(listed(consoles, seen))
+                seen.update(listed([read(one) for one in pooler["consoles"]], seen))
+            seen = with_spare_lists(seen, read)
             view, sessions, locks = seen["view"], strangers(seen["sessions"], known, seen["view"]), []
             if earlier is not None:
                 sessions, locks = _still_there(earlier, seen)

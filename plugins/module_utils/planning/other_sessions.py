@@ -11,6 +11,7 @@ from collections.abc import Mapping
 from ..addresses import AddressSet, split
 from ..client_config.service_way import DRIVERS_NAME
 from ..cluster_sessions import STORE, words
+from ..pooler_sessions import of_nodes
 from ..refusal import Refusal
 from ..session_words import AWAIT_THE_LOCK, advice, entries, holders, like_nodes
 from .facts import MIGRATE, MOVES, RENAME, REVERSE, Course, Node, Service
@@ -128,7 +129,7 @@ def _others(service: Service, course: Course) -> list:
         return others
     logins = {name["user"] for name in _names(service)}
     theirs = like_nodes(others, _names(service))
-    pooler = service.store["view"].get("pooler")
+    pooler = of_nodes(service.store["view"].get("pooler"))
     if (pooler and "consoles" not in pooler) or {node.name for node in hidden} - set(service.store.get("shown", [])):
         # Nobody can tell which of these are a pooler's.
         return [one for one in others if one not in theirs and (one["application"] or one["user"] not in logins)]

@@ -13,9 +13,9 @@ from typing import Callable, Mapping
 
 from ..addresses import AddressSet, Endpoints, split
 from ..cluster_sessions import HOSTS, NODES, STORE, strangers, words
-from ..pooler_sessions import GROUP, is_loopback
+from ..pooler_sessions import GROUP, is_loopback, of_nodes, ports_of
 from ..refusal import Refusal
-from . import other_sessions
+from . import other_sessions, spare_poolers
 from .facts import MIGRATE, MOVES, Course, Node, Service
 from .other_sessions import is_postgres, left_out
 from .session_way import ends_of
@@ -112,20 +112,21 @@ def sessions(service: Service, course: Course) -> list:
     hard = [hiding] if hiding and service.request.direction == MIGRATE else []
     unprovable = _unprovable(service, course) if not hiding else [] if hard else [hiding]
     found = [*hard, *map(service.request.unless_accepted, unprovable), *_strange(service, course)]
-    return found + _behind(service, course) + other_sessions.noted(service, course) + left_out(service, course)
+    found += _behind(service, course) + other_sessions.noted(service, course) + left_out(service, course)
+    return found + spare_poolers.noted(service, course)
 
 
 def _behind(service: Service, course: Course) -> list:
     """A note on what proves that no client is left, if the database does not show the nodes' own connections."""
     if not course.stop or course.todo not in MOVES or not service.store.get("shown"):
         return []
-    view = service.store["view"]
-    if "pooler" not in view:
+    pooler = of_nodes(service.store["view"].get("pooler"))
+    if not pooler:
         return ["the database shows the nodes under another address, with a session for each of their connections"]
-    if "consoles" in view["pooler"]:
-        return [f"behind a pooler: its clients are looked for in its list at {', '.join(view['pooler']['consoles'])}"]
-    if view["kind"] == HOSTS:
-        return [f"behind a pooler: its clients are looked for on {', '.join(view['pooler']['ports'])}"]
+    if "consoles" in pooler:
+        return [f"behind a pooler: its clients are looked for in its list at {', '.join(pooler['consoles'])}"]
+    if pooler["ports"]:
+        return [f"behind a pooler: its clients are looked for on {', '.join(pooler['ports'])}"]
     if service.request.direction == MIGRATE:
         return ["behind a pooler: its clients are not looked for, since the fence shuts them all out"]
     return [
@@ -151,7 +152,7 @@ def _unprovable(service: Service, course: Course) -> list:
         return found
     unseen = service.store["view"]["unseen"]
     if unseen:
-        found.append(Refusal("proof-missing", " ".join(unseen), _look_there(service.store["view"])))
+        found.append(Refusal("proof-missing", " ".join(unseen), _look_there(service)))
     doubtful = [f"{name}: {why}" for name, why in _doubtful(service).items() if name in course.stop]
     if doubtful:
         said = f"Once stopped, these nodes cannot be told from others: {'; '.join(doubtful)}."
@@ -165,11 +166,14 @@ def _unprovable(service: Service, course: Course) -> list:
     return found
 
 
-def _look_there(view: Mapping) -> str:
-    pooler = view.get("pooler")
+def _look_there(service: Service) -> str:
+    pooler, unanswered = service.store["view"].get("pooler"), service.store.get("unanswered")
     if pooler is None:
         return _LOOK_THERE
-    return _LOOK_AT_POOLERS if pooler["ports"] else "Make that as it was when the unfinished run began."
+    if unanswered:
+        do = unanswered.do if unanswered.code == "kvs-denied" else _ASK_THE_SPARE
+        return f"{do} {_OR_A_FENCE}" if service.request.direction == MIGRATE else do
+    return _LOOK_AT_POOLERS if ports_of(pooler) else "Make that as it was when the unfinished run began."
 
 
 def _not_shown(service: Service, hidden: list) -> Refusal:
@@ -339,6 +343,10 @@ _TELL_APART = (
 _OR_A_FENCE = "Where that cannot be, put up a fence (atlasdb_kvs_new_login), which needs no check of the pooler."
 _NAME_THE_POOLER = f"Put {{0}} into the group {GROUP}, with a login that becomes root."
 _LOOK_AT_POOLERS = f"Have every host of the pooler in {GROUP}, reachable, and with ansible_become. {_OR_A_FENCE}"
+_ASK_THE_SPARE = (
+    f"If that pooler is gone, take it out of {spare_poolers.VARIABLE}. Otherwise let the collection's login read its"
+    f" list, or put its host into the group {GROUP}."
+)
 _FENCE_IT = f"Take the nodes' addresses out of timelock_kvs_known_clients, or give them their own. {_OR_A_FENCE}"
 _SAME_WAY = (
     "Correct hosts, port and database in atlasdb_kvs_overrides, or leave them out: then the collection connects as the"

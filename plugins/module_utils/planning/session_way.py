@@ -19,7 +19,7 @@ from typing import NamedTuple
 from ..addresses import split
 from ..client_config.service_way import DRIVERS_NAME
 from ..cluster_sessions import behind, listed
-from ..pooler_sessions import PGBOUNCER, PoolerHost, holds, is_loopback
+from ..pooler_sessions import PGBOUNCER, PoolerHost, holds, is_loopback, of_nodes
 from ..refusal import Refusal
 from ..session_words import like_nodes
 from ..stores.pgbouncer import Console
@@ -64,7 +64,7 @@ def followed(store: Mapping, nodes: Sequence[Node], looks: Sequence[Mapping], as
     hidden = [node for node in nodes if node.running and node.config and not ends_of(node) & told]
     looks = [look for look in looks if look.get("pooler")]
     record = Record(store.get("record") or {})
-    pooler = record.get("pooler") if record.unfinished and not all(map(connections, nodes)) else None
+    pooler = of_nodes(record.get("pooler")) if record.unfinished and not all(map(connections, nodes)) else None
     found: dict = {"sessions": store["sessions"], "view": store["view"], "shown": [], "astray": False}
     if pooler:
         found.update(_resumed(store, pooler, looks, asked), shown=[node.name for node in hidden])
@@ -92,7 +92,8 @@ def _found(store: Mapping, hidden: Sequence[Node], looks: Sequence[Mapping], ask
     # A fence cuts off what a look at the hosts would only find.
     if shown and (leads_here or any(host.is_closed for host in poolers)) and not (relayed and store.get("fence")):
         ports = {host.look["host"]: host.ports for host in poolers}
-        ports.update({look["host"]: _ports(hidden) for look in looks if look["failed"] and _are_shared(hidden)})
+        lost = [look["host"] for look in looks if look["failed"] and _are_shared(hidden)]
+        ports.update(dict.fromkeys(lost, configured_ports(hidden)))
         seen = behind({"ports": ports, "idle": []}, store, looks, [end for node in shown for end in _entries(node)])
         return {**seen, "shown": [node.name for node in shown]}
     if relayed:
@@ -167,13 +168,14 @@ def _way(node: Node) -> Mapping:
     return node.config.get("way") or {}
 
 
-def _ports(nodes: Sequence[Node]) -> list[int]:
+def configured_ports(nodes: Sequence[Node]) -> list[int]:
+    """The database's ports, as the configuration of the ``nodes`` has them."""
     return sorted({port for node in nodes for port in _way(node).get("ports", [])})
 
 
 def connections(node: Node) -> list[Mapping]:
     """The node's connections to a port of its configuration."""
-    ports = _ports([node])
+    ports = configured_ports([node])
     return [pair for pair in node.process.sockets if split(pair["remote"])[1] in ports]
 
 
@@ -235,7 +237,7 @@ def _poolers(store: Mapping, hidden: Sequence[Node], looks: Sequence[Mapping]) -
     A pooler counts if it shows a node, or has a session in the database. Its twin on another host counts too: a
     forgotten node may have got that one, and be idle.
     """
-    named = set(_ports(hidden))
+    named = set(configured_ports(hidden))
     found = []
     for look in (look for look in looks if not look["failed"]):
         candidates = [one for one in look["servers"] if one["program"] in _PROGRAMS or set(one["ports"]) & named]
@@ -269,7 +271,7 @@ def _has_their_session(store: Mapping, poolers: Sequence[PoolerHost]) -> bool:
 def _shows(host: PoolerHost, node: Node) -> bool:
     """Whether the node is among the pooler's clients. In the loopback network, one equal port may be chance."""
     clients = {(one["address"], one["port"]) for one in host.clients}
-    own = [split(pair["local"]) for pair in (connections(node) if _ports([node]) else node.process.sockets)]
+    own = [split(pair["local"]) for pair in (connections(node) if configured_ports([node]) else node.process.sockets)]
     shown = [end for end in own if end in clients]
     looped = [end for end in own if is_loopback(end[0])]
     return any(end not in looped for end in shown) or (bool(shown) and 2 * len(shown) >= len(looped))

@@ -15,8 +15,8 @@ from ..stores.opening import NONE, OFF, UNNAMED
 UNPROVABLE = (
     "A client that nobody named, on a machine in no inventory, cut off from the database during both checks and "
     "connected again afterwards, would go on with timestamps from its memory.",
-    "A pooler that no node of the inventory uses, or a container whose processes the login does not see, hides who is "
-    "there. The plan refuses it where it can be noticed.",
+    "A pooler that the inventory does not name, or a container whose processes the login does not see, hides who is "
+    "there. The plan refuses it where it can be noticed. A fence (atlasdb_kvs_new_login) shuts out whoever is hidden.",
     "That TimeLock issues only above a fast-forward, and survives its own crashes, is its promise, and was only seen.",
     "A database that goes back afterwards: by a restored backup, or a failover to a server without the change.",
 )
@@ -82,7 +82,7 @@ def _of_store(plan: dict) -> list:
 
 def _of_notes(plan: dict) -> list:
     said = [note[len(NOT_CHECKED) :] for note in plan["notes"] if note.startswith(NOT_CHECKED)]
-    return [f"{one[0].upper()}{one[1:]}." for one in said]
+    return [f"{one[0].upper()}{one[1:].rstrip('.')}." for one in said]
 
 
 def _of_timelock(servers: list, settings: dict) -> list:

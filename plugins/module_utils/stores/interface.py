@@ -16,6 +16,8 @@ from .punch import ROWS_OF_A_TIME, ROWS_OF_MINUTES, Punch, millis_of, newest_of
 PUNCH_TABLE = "punch table"
 """The source in ``Store.corroboration`` that clients write to, whichever timestamp service they use."""
 
+_LINE_ENDS = "\r\n"
+
 
 @dataclass(frozen=True)
 class Standby:
@@ -44,7 +46,7 @@ THE_STORE = "the store"
 
 @dataclass(frozen=True)
 class Finding:
-    """Something about the store's replication. With a ``code`` it is a reason to refuse what it ``concerns``."""
+    """Something about the store's servers. With a ``code`` it is a reason to refuse what it ``concerns``."""
 
     concerns: str
     found: str
@@ -157,7 +159,14 @@ class Store:
         return None
 
     def replication(self) -> list[Finding]:
-        """What standbys and subscribers mean for a run. Writes nothing."""
+        """What standbys, subscribers, and what the server withholds, mean for a run. Writes nothing."""
+        return []
+
+    def other_ports(self, used: set[int]) -> list[Finding]:
+        """What a plan must say if the nodes reach the store by other ports than we do; they are connected to ``used``.
+
+        Raises Refusal ``kvs-identity`` if these lead to another store. Writes nothing.
+        """
         return []
 
     def await_standbys(self) -> tuple[Standby, ...]:
@@ -298,4 +307,16 @@ def unseen(refusal: Refusal) -> FateUnknown:
         refusal.code,
         f"{refusal.found} A change was sent, and whether it was made is unknown.",
         "Start nothing. Run again when the store answers: the run reads it, and goes on from there.",
+    )
+
+
+def stray_space(password: str | None) -> tuple[str, str] | None:
+    """What was found and what to do, if a ``password`` that the store has turned down begins or ends in white space."""
+    if not password or password == password.strip():
+        return None
+    where, edge = ("ends in", password[-1]) if password[-1].isspace() else ("begins with", password[0])
+    return (
+        f"The password {where} {'a line break' if edge in _LINE_ENDS else 'white space'}.",
+        "Take that out where the password is set. A file, echo and YAML's | each add a line break: use the filter trim,"
+        " echo -n, or |-.",
     )

@@ -11,6 +11,7 @@ from datetime import datetime
 from typing import NamedTuple
 
 from ..addresses import spelled
+from ..pooler_sessions import is_named
 from ..printable import brief
 from ..refusal import Refusal
 from .postgres_connection import APPLICATION_NAME, CONNECT_TIMEOUT_SECONDS, patience
@@ -47,9 +48,10 @@ def read_console(kvs: Mapping, server: str, database: str) -> Console:
         raise _useless(server, "it lists application names only from version 1.18 on")
     names = {one["name"] for one in databases if one["database"] == database}
     now = max(map(_since, clients))
-    ours = (kvs["user"], APPLICATION_NAME)
+    ours = [{"user": kvs["user"], "application": APPLICATION_NAME}]
+    sessions = [_session(one, now) for one in clients if one["database"] in names]
     return Console(
-        [_session(one, now) for one in clients if one["database"] in names and _name(one) != ours],
+        [one for one in sessions if not is_named(one, ours)],
         {one["remote_pid"] for one in servers if one["database"] in names},
     )
 
@@ -81,21 +83,16 @@ def _useless(server: str, why: str) -> Refusal:
     return Refusal("kvs-unreachable", f"The pooler at {server} gives no list of its clients: {why}.")
 
 
-def _name(client: Mapping) -> tuple[str, str]:
-    return client["user"], client["application_name"] or ""
-
-
 def _since(client: Mapping) -> datetime:
     """By the pooler's clock, in whole seconds. Our own connection is the newest, and so tells the time there."""
     return datetime.fromisoformat(client["connect_time"][:19])
 
 
 def _session(client: Mapping, now: datetime) -> dict:
-    user, application = _name(client)
     is_local = client["addr"] == "unix"
     return {
-        "user": user,
-        "application": application,
+        "user": client["user"],
+        "application": client["application_name"] or "",
         "address": "" if is_local else spelled(client["addr"]),
         "port": -1 if is_local else client["port"],
         "since": client["connect_time"],

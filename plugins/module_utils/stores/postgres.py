@@ -20,6 +20,7 @@ from . import (
     postgres_record,
     postgres_server,
     postgres_table,
+    postgres_withheld,
 )
 from .bound_changes import another_number, is_restored, next_bound, require_openable, require_restorable, require_usable
 from .interface import (
@@ -125,7 +126,8 @@ class PostgresStore(Store):
         return self._connection.read(look)
 
     def replication(self) -> list[Finding]:
-        return self._connection.standbys().findings() + self._connection.read(self._of_publications)
+        of_standbys, read = self._connection.standbys().findings(), self._connection.read
+        return of_standbys + read(self._of_publications) + read(postgres_withheld.findings)
 
     def _of_publications(self, cursor) -> list[Finding]:
         place = self._place(cursor)

@@ -18,8 +18,9 @@ from ..printable import brief
 from ..refusal import Refusal
 from ..way import explained
 from . import postgres_standbys
-from .interface import FateUnknown
+from .interface import FateUnknown, stray_space
 from .postgres_parameters import environment, hosts_of, parameters_of
+from .postgres_withheld import STARTED, SYSTEM, TIMELINE, rows_of, value_of
 
 try:
     import psycopg
@@ -51,6 +52,39 @@ _KEEP = (
     "; SELECT set_config('synchronous_commit', 'on', true)"
     " WHERE current_setting('synchronous_commit') <> 'remote_apply'"
 )
+
+_WRONG_PASSWORD = re.compile("(password|SASL|LDAP|PAM) authentication failed")
+_OVERRIDES = "atlasdb_kvs_overrides"
+_ADVICE = {
+    "no password supplied": f"Give the database user and password with {_OVERRIDES}.",
+    _WRONG_PASSWORD.pattern: f"Give the right database user and password with {_OVERRIDES}. If they are right, see"
+    " whether the password has expired (VALID UNTIL of the role).",
+    "client certificate|certificate authentication failed": f"Give client_cert and client_key with {_OVERRIDES}, as"
+    " files on the controller.",
+    "pg_hba.conf.*(no encryption|SSL off)": "Allow that address in the server's pg_hba.conf, or name a host that is"
+    f" allowed in timelock_via. If its line there is hostssl, set sslmode in {_OVERRIDES}.",
+    "pg_hba.conf": "Allow that address in the server's pg_hba.conf, or name a host that is allowed in timelock_via.",
+    'database ".*" does not exist|no such database': f"Correct database, hosts or port with {_OVERRIDES}: they must"
+    " lead to the service's database.",
+    "no such user": f"Add the login to the pooler's list of users, or go past the pooler with port in {_OVERRIDES}.",
+    "is not permitted to log in": f"If a fence has shut that login out, give the collection's own in {_OVERRIDES}."
+    " Otherwise let it in with ALTER ROLE ... LOGIN.",
+    "permission denied for database": "Let the login in with GRANT CONNECT ON DATABASE.",
+    "too many connections for role": "Raise the login's limit with ALTER ROLE ... CONNECTION LIMIT: the collection"
+    f" needs two connections besides those of the nodes. Or give it a login of its own in {_OVERRIDES}.",
+    "too many connections for database": "Raise the database's limit with ALTER DATABASE ... CONNECTION LIMIT: the"
+    " collection needs two connections besides those of the nodes.",
+    "too many clients|remaining connection slots": "End sessions that nobody needs, or raise the server's"
+    " max_connections.",
+    "no more connections allowed": "End clients that nobody needs, or raise the pooler's max_client_conn.",
+    "is not currently accepting connections": "Open the database with ALTER DATABASE ... ALLOW_CONNECTIONS true.",
+    "the database system is": "Wait until the server is up, then run the playbook again.",
+    "server does not support SSL": f"Turn ssl on at the server, or correct sslmode or port in {_OVERRIDES}.",
+    "SSL required": f"Set sslmode in {_OVERRIDES} to require, or to more.",
+    "failed to resolve host|could not translate host name": "Make that name known to the controller, give hosts in"
+    f" {_OVERRIDES}, or name a host that knows it in timelock_via.",
+}
+"""What to do about a connection that was not made, by the words of server, pooler or library. The first one counts."""
 
 
 class ConnectionLost(Refusal):
@@ -185,14 +219,11 @@ class PostgresConnection:
                             "kvs-identity",
                             f"{self.where} is another server or timeline than before the connection was lost.",
                         )
-                    cursor.execute(
-                        "SELECT wait_event, pg_terminate_backend(pid) FROM pg_stat_activity"
-                        " WHERE pid = %s AND backend_start = %s",
-                        (session["pid"], session["start"]),
-                    )
-                    row = cursor.fetchone()
+                    ours = "FROM pg_stat_activity WHERE pid = %(pid)s AND backend_start = %(start)s"
+                    row = cursor.execute(f"SELECT wait_event {ours}", session).fetchone()
                     if row is None:
                         return waited
+                    rows_of(cursor, f"SELECT pg_terminate_backend(pid) {ours}", session)
                     waited = waited or row[0] == "SyncRep"
             except Refusal as refusal:
                 if refusal.code != "kvs-unreachable":
@@ -249,17 +280,22 @@ class PostgresConnection:
         reasons = _of_each_address(error) or _lines(error)[-1:]
         reason = self._told("; ".join(reasons))
         # libpq gives no SQLSTATE for what the server says before the session exists.
+        said = "; ".join(reasons)
         denials = (
             "authentication failed", "pg_hba.conf", "permission denied", "is not permitted", "does not exist",
             "requires a valid client certificate", "does not have CONNECT privilege", "no password supplied",
+            "no such user", "no such database",
         )  # fmt: skip
-        if any(denial in reason for denial in denials):
-            return Refusal(
-                "kvs-denied", f"{self.where} does not let the login {self.user} in: {reason}.", _to_get_in(reason)
-            )
+        if any(denial in said for denial in denials):
+            found = f"{self.where} does not let the login {self.user} in: {reason}."
+            stray = stray_space(self._kvs.get("password")) if _WRONG_PASSWORD.search(said) else None
+            if stray:
+                return Refusal("kvs-denied", f"{found} {stray[0]}", stray[1])
+            return Refusal("kvs-denied", found, _to_get_in(said))
         if all("hot standby" in one for one in reasons):
             return Refusal("kvs-identity", f"None of {self.where} is a primary: {reason}.")
-        lost = Refusal("kvs-unreachable", f"No connection to {self.where}: {reason}.", self._of_certificate(reason))
+        do = self._of_certificate(said) or _to_get_in(said)
+        lost = Refusal("kvs-unreachable", f"No connection to {self.where}: {reason}.", do)
         return explained(lost, hosts_of(self._kvs))
 
     def _of_certificate(self, reason: str) -> str | None:
@@ -279,7 +315,8 @@ class PostgresConnection:
         if isinstance(error, (errors.LockNotAvailable, errors.DeadlockDetected)):
             return self._lock_held()
         if isinstance(error, errors.InsufficientPrivilege):
-            return Refusal("kvs-denied", f"The login {self.user} may not do this on {self.where}: {reason}.")
+            found = f"The login {self.user} may not do this on {self.where}: {reason}."
+            return Refusal("kvs-denied", found, _to_be_allowed(_lines(error)[0], self.user))
         if isinstance(error, (errors.ReadOnlySqlTransaction, errors.ObjectNotInPrerequisiteState)):
             return Refusal("kvs-identity", f"{self.where} does not take writes: {reason}.")
         found = f"{self.where} answers with an error: {reason} ({error.sqlstate})."
@@ -293,7 +330,8 @@ class PostgresConnection:
         """A refusal that names who holds the lock on the timestamp table or the record."""
         table, record_schema = self._watched
         with self.transaction(read_only=True) as cursor:
-            cursor.execute(
+            rows = rows_of(
+                cursor,
                 "SELECT DISTINCT a.pid, a.usename, coalesce(nullif(a.application_name, ''), 'no name'),"
                 " coalesce(host(a.client_addr), 'an address that the login may not see'),"
                 " coalesce(a.state, 'in a state that the login may not see'),"
@@ -306,9 +344,10 @@ class PostgresConnection:
             )
             holders = [
                 f"process {pid} of {user} ({application}) from {address}, {state}, for {since}"
-                for pid, user, application, address, state, since in cursor.fetchall()
+                for pid, user, application, address, state, since in rows or []
             ]
-        found = "; ".join(holders) or "by a session that has ended meanwhile, or by a prepared transaction"
+        gone = "by a session that has ended meanwhile, or by a prepared transaction"
+        found = "the database does not say by whom" if rows is None else "; ".join(holders) or gone
         return Refusal(
             "kvs-lock-held",
             f"A lock on {table} or its record in {self.where} could not be taken within {LOCK_TIMEOUT_SECONDS} s."
@@ -335,16 +374,20 @@ def _lines(error) -> list:
 
 
 def _to_get_in(reason: str) -> str | None:
-    """The advice for a connection that the server has turned down; None if it is about the login or its rights."""
-    if "password" in reason:
-        return "Give the right database user and password with atlasdb_kvs_overrides."
-    if "client certificate" in reason:
-        return "Give client_cert and client_key with atlasdb_kvs_overrides, as files on the controller."
-    if "pg_hba.conf" in reason:
-        return "Allow that address in the server's pg_hba.conf, or name a host that is allowed in timelock_via."
-    if 'database "' in reason and "does not exist" in reason:
-        return "Correct database, hosts or port with atlasdb_kvs_overrides: they must lead to the service's database."
-    return None
+    """The advice for a connection that was not made; None if the code's own fits."""
+    return next((do for words, do in _ADVICE.items() if re.search(words, reason)), None)
+
+
+def _to_be_allowed(reason: str, user: str) -> str | None:
+    """The advice for a function or view of the server's own that a login may not use."""
+    found = re.search(
+        r"permission denied for (?:(?:function|aggregate) (\w+)|(?:view|table|relation) (pg_\w+))", reason
+    )
+    if not found:
+        return None
+    right = f"EXECUTE ON FUNCTION {found[1]}" if found[1] else f"SELECT ON {found[2]}"
+    quoted = user.replace('"', '""')
+    return f'The run cannot do without it. As a database administrator, run: GRANT {right} TO "{quoted}".'
 
 
 def _of_each_address(error) -> list:
@@ -361,18 +404,20 @@ def as_itself(cursor) -> None:
     cursor.execute("SET LOCAL ROLE NONE")
 
 
-def _own_session(cursor) -> dict:
-    """This session, as the login itself sees it, and the server and timeline that it is on.
+def server_of(cursor) -> dict:
+    """The server's ``system_identifier`` and ``timeline``. If one is withheld, when the server has ``started``."""
+    told = {"system_identifier": value_of(cursor, SYSTEM), "timeline": value_of(cursor, TIMELINE)}
+    if None in told.values():
+        (told["started"],) = cursor.execute(STARTED).fetchone()
+    return {key: value for key, value in told.items() if value is not None}
 
-    The timeline comes from the current WAL file: after a failover the control file names the old one for a while.
-    """
+
+def _own_session(cursor) -> dict:
+    """This session, as the login itself sees it, and the server that it is on."""
     as_itself(cursor)
-    cursor.execute(
-        "SELECT pid, backend_start, (SELECT system_identifier FROM pg_control_system()),"
-        " left(pg_walfile_name(pg_current_wal_lsn()), 8) FROM pg_stat_activity WHERE pid = pg_backend_pid()"
-    )
-    pid, start, *server = cursor.fetchone()
-    return {"pid": pid, "start": start, "server": server}
+    cursor.execute("SELECT pid, backend_start FROM pg_stat_activity WHERE pid = pg_backend_pid()")
+    pid, start = cursor.fetchone()
+    return {"pid": pid, "start": start, "server": server_of(cursor)}
 
 
 @contextmanager

@@ -34,7 +34,10 @@ def state(cursor, login: str) -> LoginState | None:
     if row is None:
         return None
     enabled, own, name, user, *rights, elsewhere = row
-    return LoginState(enabled, not enabled, own, _missing(name, user, *rights), elsewhere)
+    ending = "pg_terminate_backend"
+    cursor.execute("SELECT bool_or(has_function_privilege(oid, 'EXECUTE')) FROM pg_proc WHERE proname = %s", (ending,))
+    to_end = [] if cursor.fetchone()[0] else [f"GRANT EXECUTE ON FUNCTION {ending} TO {user}"]
+    return LoginState(enabled, not enabled, own, _missing(name, user, *rights) + to_end, elsewhere)
 
 
 def _missing(name: str, user: str, is_super: bool, of_super: bool, may_alter: bool, rules: bool, ends: bool) -> list:

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING
 from . import postgres_record
 from .interface import ANY_RUN, THE_STORE, WAY_BACK, Finding
 from .postgres_table import LEGACY, LIVE
+from .postgres_withheld import rows_of
 
 if TYPE_CHECKING:
     from psycopg import Cursor
@@ -69,7 +70,8 @@ def _publications(cursor: Cursor, schema: str, oid: int | None) -> list[_Publica
         " OR p.oid IN (SELECT pnpubid FROM pg_publication_namespace JOIN pg_namespace n ON n.oid = pnnspid"
         " WHERE n.nspname = %(schema)s)"
     )
-    cursor.execute(
+    rows = rows_of(
+        cursor,
         # Lists of columns came with version 15, and so did prattrs.
         "SELECT quote_ident(p.pubname), p.pubinsert, p.pubupdate, to_jsonb(r)->>'prattrs' IS NOT NULL"
         " FROM pg_publication p LEFT JOIN pg_publication_rel r ON r.prpubid = p.oid AND r.prrelid = %(oid)s::oid"
@@ -77,7 +79,7 @@ def _publications(cursor: Cursor, schema: str, oid: int | None) -> list[_Publica
         f"{of_schema if cursor.connection.info.server_version >= _SCHEMAS_SINCE else ''} ORDER BY 1",
         {"schema": schema, "oid": oid},
     )
-    return [_Publication(*row) for row in cursor.fetchall()]
+    return [_Publication(*row) for row in rows or []]
 
 
 def _table(cursor: Cursor, oid: int | None) -> _Table | None:

@@ -15,6 +15,7 @@ from ..proofs import Guard
 from ..refusal import Refusal
 from . import lock
 from .interface import Record
+from .postgres_withheld import rows_of
 
 SCHEMA = "atlasdb_timelock"
 _TABLE = f"{SCHEMA}.record"
@@ -113,7 +114,7 @@ def take_lock(
     if not oid(cursor):
         _require_rights(cursor)
         # Concurrent creation of the table would fail.
-        cursor.execute("SELECT pg_advisory_xact_lock(hashtext(%s))", (_TABLE,))
+        rows_of(cursor, "SELECT pg_advisory_xact_lock(hashtext(%s))", (_TABLE,))
         # CREATE SCHEMA IF NOT EXISTS needs the CREATE right even if the schema exists.
         cursor.execute("SELECT to_regnamespace(%s) IS NULL", (SCHEMA,))
         if cursor.fetchone()[0]:

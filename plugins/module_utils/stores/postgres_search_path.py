@@ -12,6 +12,8 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING
 
+from .postgres_withheld import rows_of, value_of
+
 if TYPE_CHECKING:
     from psycopg import Cursor
 
@@ -26,7 +28,8 @@ def schemas_of(cursor: Cursor, login: str, at_start: str | None) -> list[str] | 
     """
     if at_start == "":
         return None
-    cursor.execute(
+    rows = rows_of(
+        cursor,
         "SELECT split_part(setting, '=', 1), substr(setting, strpos(setting, '=') + 1)"
         " FROM pg_db_role_setting s CROSS JOIN unnest(s.setconfig) setting"
         " WHERE s.setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))"
@@ -35,7 +38,9 @@ def schemas_of(cursor: Cursor, login: str, at_start: str | None) -> list[str] | 
         " ORDER BY s.setrole = 0 DESC, s.setdatabase = 0 DESC",
         (login,),
     )
-    settings: dict[str, str] = dict(cursor.fetchall())
+    if rows is None and at_start is None:
+        return None
+    settings: dict[str, str] = dict(rows or [])
     path = settings.get("search_path") if at_start is None else at_start
     path = _of_server(cursor) if path is None else path
     role = _role(cursor, login, settings.get("role", "none"))
@@ -59,10 +64,9 @@ def elements(path: str) -> list[str]:
 
 
 def _of_server(cursor: Cursor) -> str | None:
-    """The search path in the server's configuration, or None if our login's own setting hides it."""
-    cursor.execute("SELECT reset_val, source IN ('user', 'database user') FROM pg_settings WHERE name = 'search_path'")
-    ((path, is_own),) = cursor.fetchall()
-    return None if is_own else path
+    """The search path in the server's configuration, or None if our login's own setting or the server hides it."""
+    own = "source IN ('user', 'database user')"
+    return value_of(cursor, f"SELECT reset_val FROM pg_settings WHERE name = 'search_path' AND NOT {own}")
 
 
 def _role(cursor: Cursor, login: str, wanted: str) -> str | None:

@@ -7,47 +7,43 @@
 from __future__ import annotations
 
 from ..addresses import spelled
+from ..pooler_sessions import is_named, own_name
 from ..refusal import Refusal
 from ..way import taken
-from .postgres_connection import APPLICATION_NAME, as_itself
+from .postgres_connection import APPLICATION_NAME, as_itself, server_of
+from .postgres_withheld import POSITION, STARTED, is_standby, rows_of, value_of
+
+_OF_WRITES = ("set_config(text, text, boolean)", "to_regnamespace(text)", "pg_backend_pid()")
+"""The functions that a write needs, and that a plan may not call."""
 
 
 def identity(cursor) -> dict:
-    """Server, timeline, database, and the flushed WAL position.
+    """Server, timeline, database, and the flushed WAL position. If one is withheld, when the server has ``started``.
 
+    A server that has run all the time is the same one, is on the same timeline, and has lost nothing that it flushed.
     Raises Refusal ``kvs-identity`` for a standby: its sessions and its rows are not those of the service.
     """
-    cursor.execute("SELECT pg_is_in_recovery()")
-    if cursor.fetchone()[0]:
+    if is_standby(cursor):
         raise Refusal("kvs-identity", "The database server is a standby, not the service's primary.")
-    missing = missing_rights(cursor)
-    if missing:
-        raise Refusal(
-            "kvs-denied",
-            "The login may not ask which server this is.",
-            f"As a database administrator, run: {'; '.join(missing)}.",
-        )
-    cursor.execute(
-        "SELECT (SELECT system_identifier::text FROM pg_control_system()), pg_walfile_name(pg_current_wal_lsn()),"
-        " datname, oid::bigint, (pg_current_wal_flush_lsn() - '0/0')::bigint"
-        " FROM pg_database WHERE datname = current_database()"
-    )
-    system, log_file, database, oid, position = cursor.fetchone()
-    return {
-        "type": "postgres",
-        "system_identifier": system,
-        "timeline": int(log_file[:8], 16),
-        "database": database,
-        "database_oid": oid,
-        "position": position,
-    }
+    server = server_of(cursor)
+    position = value_of(cursor, POSITION)
+    if position is not None:
+        server["position"] = position
+    elif "started" not in server:
+        (server["started"],) = cursor.execute(STARTED).fetchone()
+    cursor.execute("SELECT datname, oid::bigint FROM pg_database WHERE datname = current_database()")
+    database, oid = cursor.fetchone()
+    return {"type": "postgres", **server, "database": database, "database_oid": oid}
 
 
 def missing_rights(cursor) -> list:
-    """The statement that would let the login ask which server this is; none where it may, as by default."""
-    cursor.execute("SELECT has_function_privilege('pg_control_system()', 'EXECUTE'), quote_ident(current_user)")
-    may, user = cursor.fetchone()
-    return [] if may else [f"GRANT EXECUTE ON FUNCTION pg_control_system() TO {user}"]
+    """The statements that would let the login call what every write calls; none where it may, as by default."""
+    cursor.execute(
+        "SELECT format('GRANT EXECUTE ON FUNCTION %%s TO %%I', name, current_user) FROM unnest(%s::text[]) name"
+        " WHERE NOT has_function_privilege(name, 'EXECUTE')",
+        (list(_OF_WRITES),),
+    )
+    return [statement for (statement,) in cursor.fetchall()]
 
 
 def session_view(cursor, hosts: list[tuple[str, int]], table: int | None) -> dict:
@@ -57,8 +53,8 @@ def session_view(cursor, hosts: list[tuple[str, int]], table: int | None) -> dic
     ``straight`` to it, with one session for each connection; and the ``locks`` of others on the table.
     """
     as_itself(cursor)
-    cursor.execute("SELECT pg_backend_pid(), host(inet_server_addr()), inet_server_port()")
-    pid, address, port = cursor.fetchone()
+    (pid,) = cursor.execute("SELECT pg_backend_pid()").fetchone()
+    ((address, port),) = rows_of(cursor, "SELECT host(inet_server_addr()), inet_server_port()") or [(None, None)]
     info = cursor.connection.info
     ours = [one for one in hosts if one[0] == info.host]
     ours = [one for one in ours if one[1] == info.port] or ours
@@ -76,7 +72,8 @@ def _endpoint(address: str, port: int) -> str:
 
 def _locks(cursor, table: int | None) -> list[dict]:
     """The transactions of others that hold a lock on ``table``. A prepared one has no ``pid``."""
-    cursor.execute(
+    rows = rows_of(
+        cursor,
         "SELECT DISTINCT l.virtualtransaction, l.pid, coalesce(a.usename, ''), coalesce(a.application_name, ''),"
         " coalesce(host(a.client_addr), '') FROM pg_locks l LEFT JOIN pg_stat_activity a ON a.pid = l.pid"
         " WHERE l.granted AND l.database = (SELECT oid FROM pg_database WHERE datname = current_database())"
@@ -84,7 +81,7 @@ def _locks(cursor, table: int | None) -> list[dict]:
         " ORDER BY 2",
         (table,),
     )
-    return [dict(zip(("transaction", "pid", "user", "application", "address"), row)) for row in cursor.fetchall()]
+    return [dict(zip(("transaction", "pid", "user", "application", "address"), row)) for row in rows or []]
 
 
 def sessions(cursor, ignore: list) -> list:
@@ -100,15 +97,16 @@ def sessions(cursor, ignore: list) -> list:
         " extract(epoch FROM clock_timestamp() - backend_start)::float8,"
         " usesysid = (SELECT oid FROM pg_roles WHERE rolname = session_user), pid"
         " FROM pg_stat_activity WHERE datname = current_database() AND usesysid IS NOT NULL AND pid <> pg_backend_pid()"
-        # A subscriber is sent the log, and takes no timestamps.
-        " AND pid NOT IN (SELECT pid FROM pg_stat_replication)"
         " AND coalesce(backend_type, 'client backend') <> 'parallel worker' ORDER BY 3, 4, 1, 2"
     )
-    return [
+    found = [
         {
             "user": user, "application": application, "address": address, "port": port, "since": since,
             "seconds": seconds, "pid": pid,
         }
         for user, application, address, port, since, seconds, own, pid in cursor.fetchall()
-        if not (own and application == APPLICATION_NAME) and {"user": user, "application": application} not in ignore
+        if not (own and own_name(application) == APPLICATION_NAME)
     ]  # fmt: skip
+    # A subscriber is sent the log, and takes no timestamps.
+    senders = [pid for (pid,) in rows_of(cursor, "SELECT pid FROM pg_stat_replication") or []]
+    return [one for one in found if one["pid"] not in senders and not is_named(one, ignore)]

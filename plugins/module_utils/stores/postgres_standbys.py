@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from .interface import ANY_RUN, Finding, Standby
+from .postgres_withheld import POSITION, rows_of, value_of
 
 if TYPE_CHECKING:
     from psycopg import Cursor
@@ -37,15 +38,23 @@ class Follower:
     replays: bool
     flushed: int | None
 
+    def has(self, position: int | None) -> bool | None:
+        """Whether it has the log up to ``position``; None if one of the two is not shown."""
+        return None if self.flushed is None or position is None else self.flushed >= position
+
 
 @dataclass(frozen=True)
 class Standbys:
-    """What the server showed at the ``position`` of its log. ``setting`` is synchronous_standby_names."""
+    """What the server showed at the ``position`` of its log. ``setting`` is synchronous_standby_names.
+
+    The server may withhold the position, or the followers: then they are not ``listed``.
+    """
 
     setting: str
-    position: int
+    position: int | None
     followers: tuple[Follower, ...]
     login: str
+    listed: bool = True
 
     def _required(self) -> tuple[int, list[str]]:
         """How many standbys must confirm a commit, and the names of those that may."""
@@ -66,7 +75,7 @@ class Standbys:
     def away(self) -> str | None:
         """A sentence that names the missing standbys, if too few are there for a commit to end."""
         (count, names), there = self._required(), [one.name for one in self._synchronous()]
-        if len(there) >= count:
+        if len(there) >= count or not self.listed:
             return None
         missing = [name for name in names if name != "*" and name.lower() not in map(str.lower, there)]
         return (
@@ -77,25 +86,24 @@ class Standbys:
 
     def unconfirmed(self) -> str:
         """A sentence that names the standbys for which a commit may have waited in vain."""
-        behind = [one.name for one in self._synchronous() if one.flushed is None or one.flushed < self.position]
+        behind = [one.name for one in self._synchronous() if not one.has(self.position)]
         names = ", ".join(behind or self._required()[1])
         return self.away() or f"The synchronous standby has not confirmed a commit: {names}."
 
-    def having(self, position: int) -> list[Standby]:
+    def having(self, position: int | None) -> list[Standby]:
         """Who has the log up to ``position``, given that a commit just before it was confirmed."""
         synchronous = self._synchronous()
         all_confirmed = len(synchronous) == self._required()[0]
         found = []
         for one in (one for one in self.followers if one.replays):
             is_synchronous = one in synchronous
-            has = None if one.flushed is None else one.flushed >= position
+            has = one.has(position)
             found.append(Standby(one.name, is_synchronous, True if is_synchronous and all_confirmed else has))
         return found
 
-    def are_behind(self, position: int) -> bool:
+    def are_behind(self, position: int | None) -> bool:
         """Whether a standby that is connected is seen not to have the log up to ``position``."""
-        seen = [one.flushed for one in self.followers if one.streams and one.replays and one.flushed is not None]
-        return any(flushed < position for flushed in seen)
+        return any(one.has(position) is False for one in self.followers if one.streams and one.replays)
 
     def findings(self) -> list[Finding]:
         """What a plan must say of the standbys."""
@@ -105,24 +113,22 @@ class Standbys:
         hidden = ", ".join(one.name for one in self.having(self.position) if one.has_it is None)
         found = f"not checked: whether a change of the bound reaches the standby {hidden}."
         do = f"The run can wait for it after: GRANT pg_read_all_stats TO {self.login}."
-        return [Finding(ANY_RUN, found, do)] if hidden else []
+        return [Finding(ANY_RUN, found, do)] if hidden and self.position is not None else []
 
 
 def look(cursor: Cursor) -> Standbys:
     """Those that are connected, and the slots of standbys that are not. Writes nothing."""
-    cursor.execute(
+    rows = rows_of(
+        cursor,
         "SELECT coalesce(nullif(r.application_name, ''), 'slot ' || s.slot_name, 'no name'),"
         " r.pid IS NOT NULL AND coalesce(r.state, 'streaming') IN ('streaming', 'stopping'),"
         " s.slot_type IS DISTINCT FROM 'logical' AND NOT coalesce(s.temporary, false)"
         "  AND r.state IS DISTINCT FROM 'backup' AND (r.write_lsn IS NULL OR r.replay_lsn IS NOT NULL),"
         " (coalesce(r.flush_lsn, CASE s.slot_type WHEN 'physical' THEN s.restart_lsn END) - '0/0')::bigint"
         " FROM pg_stat_replication r FULL JOIN pg_replication_slots s ON s.active_pid = r.pid"
-        " WHERE r.pid IS NOT NULL OR s.restart_lsn IS NOT NULL ORDER BY 1, r.pid"
+        " WHERE r.pid IS NOT NULL OR s.restart_lsn IS NOT NULL ORDER BY 1, r.pid",
     )
-    followers = tuple(Follower(*row) for row in cursor.fetchall())
-    cursor.execute(
-        "SELECT current_setting('synchronous_standby_names'), (pg_current_wal_flush_lsn() - '0/0')::bigint,"
-        " quote_ident(session_user)"
-    )
-    ((setting, position, login),) = cursor.fetchall()
-    return Standbys(setting, position, followers, login)
+    followers = tuple(Follower(*row) for row in rows or [])
+    cursor.execute("SELECT current_setting('synchronous_standby_names'), quote_ident(session_user)")
+    ((setting, login),) = cursor.fetchall()
+    return Standbys(setting, value_of(cursor, POSITION), followers, login, listed=rows is not None)

@@ -5,7 +5,9 @@
 # An unreachable store host must not drop the node that asks. The missing look is reported and taken into account.
 - name: Look at who is connected, on the hosts of the store
   atlasdb.timelock.kvs_sockets_info:
-    ports: "{{ timelock_store_look.pooler.ports[item] | default(timelock_store_look.ports) }}"
+    ports: >-
+      {{ timelock_store_look.pooler.ports[item] | default([])
+         + timelock_store_look.pooler.spare.ports[item] | default([]) or timelock_store_look.ports }}
     servers: "{{ item in groups['postgres_poolers'] | default([]) }}"
     addresses: "{{ timelock_store_look.addresses }}"
     known: "{{ timelock_store_look.known }}"

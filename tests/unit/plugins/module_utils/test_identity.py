@@ -42,6 +42,21 @@ def test_another_table_of_the_same_name_is_refused_where_both_looks_tell_which_o
     assert same_kvs(known, known) is same_kvs(POSTGRES, known) is same_kvs(known, POSTGRES) is None
 
 
+@pytest.mark.parametrize("withheld", ["system_identifier", "timeline", "position"])
+def test_a_server_that_withholds_something_is_the_same_only_while_it_runs_on(withheld):
+    known = {**{key: value for key, value in POSTGRES.items() if key != withheld}, "started": "5.1"}
+    later_identity(known, known)
+    for now in ({**known, "started": "6.1"}, {**known, "database_oid": 1}, POSTGRES):
+        with pytest.raises(Refusal, match="kvs-identity"):
+            later_identity(known, now)
+    assert same_kvs(POSTGRES, known)
+
+
+def test_two_servers_that_withhold_their_identifiers_have_two_bounds():
+    nameless = {key: value for key, value in POSTGRES.items() if key != "system_identifier"}
+    assert bound_of({**nameless, "started": "5.1"}) != bound_of({**nameless, "started": "6.1"})
+
+
 def test_a_cluster_of_the_same_name_with_other_nodes_is_another():
     assert "h4" in same_kvs(CASSANDRA, {**CASSANDRA, "host_ids": ["h1", "h4", "h5"]})
     assert same_kvs(CASSANDRA, {**CASSANDRA, "host_ids": []})

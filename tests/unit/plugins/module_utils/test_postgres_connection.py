@@ -31,6 +31,12 @@ def test_no_kerberos_ticket_replaces_tls_and_a_missing_password_is_called_that(m
         ('FATAL:  no pg_hba.conf entry for host "10.0.0.9", user "orders", database "orders"', "timelock_via"),
         ('FATAL:  password authentication failed for user "orders"', "user and password"),
         ("FATAL:  connection requires a valid client certificate", "client_cert"),
+        ("FATAL:  sorry, too many clients already", "max_connections"),
+        ("FATAL:  no more connections allowed (max_client_conn)", "max_client_conn"),
+        ("FATAL:  no such database: order", "Correct database"),
+        ("FATAL:  the database system is starting up", "Wait until"),
+        ('FATAL:  no pg_hba.conf entry for host "10.0.0.9", user "o", database "o", no encryption', "sslmode"),
+        ("failed to resolve host 'db': [Errno -2] Name or service not known", "Make that name known"),
     ],
 )
 def test_each_reason_for_not_getting_in_has_its_own_advice(reason, do):

@@ -13,6 +13,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.cluster_sessions 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.session_way import Asked, followed
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.spare_poolers import Fleet, SparePoolers
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import later_stamp, stamp_now
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.session_words import entries
@@ -74,10 +75,15 @@ def unreachable(_kvs, server, _database):
     raise Refusal("kvs-unreachable", f"{server} does not answer.")
 
 
-def plan(members, sessions, *looks, ignore=(), server=None, store=None, console=unreachable, **settings):
+def plan(
+    members, sessions, *looks, ignore=(), server=None, store=None, console=unreachable, named=(), others=(), **settings
+):
     read = {**fleets.store(**(store or {})), **sessions_of(Postgres(sessions, server or {}), list(ignore), [])}
     asked = Asked(settings.get("direction", "migrate"), False, KVS, [], console)
-    read.update(followed(read, [Node.of(one) for one in members], looks, asked))
+    own = [Node.of(one) for one in members]
+    read.update(followed(read, own, looks, asked))
+    fleet = Fleet([*own, *map(Node.of, others)], looks, settings.get("kept"))
+    read.update(SparePoolers("orders", read, own, fleet, asked).seen(named))
     timelock = {"refusals": [], "namespaces": ["orders"] if read["record"] or read["backup"] else []}
     members = fleets.telling(members, settings)
     return plan_fleet(members, {"orders": read}, timelock, fleets.settings(**settings))["services"]["orders"]
@@ -106,6 +112,10 @@ def test_a_node_on_the_poolers_own_host_that_goes_past_it_is_not_taken_for_the_p
     opened_since_the_look = session("10.0.5.1:41001", application="", seconds=2.0)
     sessions = [*IDLE, opened_since_the_look, session("10.0.5.1:41002")]
     assert in_the_way(plan(nodes(), sessions, BOUNCER)) == ["10.0.5.1:41002"]
+
+
+def test_a_session_that_is_newer_than_the_look_is_the_poolers_only_if_it_comes_from_the_poolers_host():
+    assert in_the_way(plan(nodes(), [*IDLE, session("10.0.8.8:1", seconds=2.0)], BOUNCER)) == ["10.0.8.8:1"]
 
 
 def test_a_known_clients_address_counts_at_the_pooler_and_not_in_the_database():
@@ -210,6 +220,112 @@ def test_an_unfinished_run_goes_on_only_with_the_list_that_showed_its_nodes():
     store = {"record": fleets.record(pooler=plan(nodes(), IDLE, console=listing(DIRECT))["view"]["pooler"])}
     assert codes(plan(held, IDLE, store=store, console=listing([]))) == []
     assert codes(plan(held, IDLE, store=store)) == ["proof-missing"]
+
+
+SECOND, FORGOTTEN = "10.0.5.2:6433", "10.0.8.8:1"
+WAYS = {
+    "straight": (DATABASE, DIRECT, [], {}),
+    "by a pooler's host": (POOLER, IDLE, [BOUNCER], {}),
+    "by a pooler's list": (POOLER, IDLE, [], {POOLER: Console(DIRECT, {41000})}),
+}
+each_way = pytest.mark.parametrize(("through", "sessions", "looks", "lists"), WAYS.values(), ids=WAYS)
+
+
+def consoles(lists):
+    def read(kvs, server, database):
+        if isinstance(lists.get(server), Refusal):
+            raise lists[server]
+        return lists.get(server) or unreachable(kvs, server, database)
+
+    return read
+
+
+def second(clients, onward=(), **more):
+    return host(clients, list(onward), SECOND, "pooler-2", **more)
+
+
+def said(service):
+    return " ".join(service["notes"])
+
+
+@each_way
+@pytest.mark.parametrize("how", ["named", "named, by its host", "found, by its list", "found, by its host"])
+def test_a_forgotten_node_behind_a_pooler_that_no_node_uses_is_found(through, sessions, looks, lists, how):
+    for clients in ([], [FORGOTTEN]):
+        listed = {} if "host" in how else {SECOND: Console([session(one) for one in clients], set())}
+        hosts = looks if how == "named" else [*looks, second(clients)]
+        named = [SECOND] if "named" in how else []
+        service = plan(nodes(through), sessions, *hosts, console=consoles({**lists, **listed}), named=named)
+        assert in_the_way(service) == clients and "also looked for at the pooler" in said(service)
+
+
+@each_way
+def test_a_pooler_that_is_named_and_gives_no_list_refuses_the_plan_with_its_own_remedy(through, sessions, looks, lists):
+    closed = Refusal("kvs-denied", "It is closed.", "Add orders to stats_users.")
+    for answer, do in (({}, "take it out of timelock_kvs_poolers"), ({SECOND: closed}, "stats_users")):
+        service = plan(nodes(through), sessions, *looks, console=consoles({**lists, **answer}), named=[SECOND])
+        (refusal,) = service["refusals"]
+        assert refusal["code"] == "proof-missing" and do in refusal["do"] and "atlasdb_kvs_new_login" in refusal["do"]
+
+
+def test_the_nodes_own_pooler_may_be_named_too_under_any_name():
+    relayed = listing([session(f"10.0.4.1:{port}") for port in (1, 2, 3)])
+    for console in (listing(DIRECT), relayed):
+        assert in_the_way(plan(nodes(), IDLE, console=console, named=[POOLER, "bouncer:6432"])) == []
+
+
+def test_a_pooler_that_is_named_does_not_stand_in_for_the_proof_that_the_nodes_use_this_database():
+    assert codes(plan(nodes(), IDLE, console=listing(DIRECT, pids=[1]), named=[POOLER])) == ["probe-blind"]
+
+
+def test_a_pooler_of_the_group_that_serves_others_or_is_not_seen_refuses_nothing_and_the_plan_says_so():
+    users = fleets.node(4, "users")
+    theirs = users["look"]["probe"]["process"]["sockets"][0]["local"]
+    same_name = consoles({SECOND: Console([session(theirs)], set())})
+    for look, more in (
+        (second([theirs]), {"others": [users]}),
+        (second([theirs]), {"others": [users], "console": same_name}),
+        (second([FORGOTTEN], ["10.0.5.2:41000"]), {}),
+        (second([FORGOTTEN], servers=[]), {}),
+        ({"host": "pooler-2", "address": "pooler-2", "pooler": True, "failed": "no route"}, {}),
+    ):
+        service = plan(nodes(DATABASE), DIRECT, look, **more)
+        assert in_the_way(service) == [] and service["view"]["kind"] == "store"
+        assert "not checked: whether a forgotten node idles behind the pooler at pooler-2" in said(service)
+
+
+def test_a_session_that_has_closed_since_the_look_does_not_excuse_a_pooler_that_knows_the_login():
+    closed = consoles({SECOND: Refusal("kvs-denied", "It is closed.")})
+    look = second([FORGOTTEN], ["10.0.5.2:41000"])
+    assert in_the_way(plan(nodes(DATABASE), DIRECT, look, console=closed)) == [FORGOTTEN]
+
+
+def test_the_plan_at_a_services_turn_asks_the_poolers_that_the_first_plan_has_found():
+    first = plan(nodes(DATABASE), DIRECT, second([]), console=listing([], []))
+    kept = {"servers": fleets.SERVERS, "services": {"orders": first}}
+    assert in_the_way(plan(nodes(DATABASE), DIRECT, console=listing([session(FORGOTTEN)], []), kept=kept)) == [
+        FORGOTTEN
+    ]
+
+
+def test_an_unfinished_run_goes_on_without_a_spare_pooler_that_was_taken_away():
+    pooler = plan(nodes(DATABASE), DIRECT, console=listing([], []), named=[SECOND])["view"]["pooler"]
+    assert codes(plan(nodes(mode="held", running=False), [], store={"record": fleets.record(pooler=pooler)})) == []
+
+
+def test_the_plan_says_what_only_a_fence_covers_and_with_one_asks_no_pooler():
+    left = "a pooler that the inventory does not name. A fence (atlasdb_kvs_new_login)"
+    assert left in said(plan(nodes(DATABASE), DIRECT))
+    fenced = plan(nodes(DATABASE), DIRECT, store={"fence": FENCE}, named=[SECOND])
+    assert codes(fenced) == [] and "pooler" not in said(fenced)
+
+
+def test_the_address_that_pgbouncer_adds_to_a_name_is_no_part_of_it():
+    exporter = session("10.0.7.7:1", "monitor", "exporter - 10.0.7.7:50122")
+    assert "application: 'exporter'}" in said(plan(nodes(DATABASE), [*DIRECT, exporter]))
+    for name in ("exporter", exporter["application"]):
+        ignore = [{"user": "monitor", "application": name}]
+        assert in_the_way(plan(nodes(DATABASE), [*DIRECT, exporter], ignore=ignore)) == []
 
 
 def test_nodes_whose_addresses_are_translated_are_seen_unless_their_database_is_another():
