@@ -25,10 +25,12 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import (
     cassandra_connection,
     cassandra_record,
     cassandra_row,
+    cassandra_thrift,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra_row import encode
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import Punch, key_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.way import taken
 from cassandra import (
     ConsistencyLevel,
     InvalidRequest,
@@ -47,6 +49,7 @@ import cassandra_here
 import documented_rights
 import documented_statements
 import store_contract
+from lab import ports
 from lab.cassandra import distribution
 from lab.cassandra.cluster import Cassandra
 from store_contract import HOLDER, Contract, at_once
@@ -956,3 +959,37 @@ def test_the_record_is_replicated_as_the_services_own_keyspace(service, opened):
     ours, record = keyspaces[KEYSPACE], keyspaces["atlasdb_timelock"]
     assert record.replication_strategy.export_for_schema() == ours.replication_strategy.export_for_schema()
     assert record.durable_writes
+
+
+def test_thrift_and_cql_are_shown_to_be_one_cluster_or_the_plan_says_that_they_were_not(service, opened):
+    port, closed = service.cluster.thrift_port, ports.free_port()
+    store = opened({**service.kvs, "thrift_port": closed})
+    (finding,) = store.other_ports({closed})
+    assert finding.found.startswith("not checked: ") and "port in atlasdb_kvs_overrides" in finding.do
+    assert store.other_ports({service.cluster.port}) == []
+    if port:
+        name, versions = cassandra_thrift._by_thrift(None, service.cluster.addresses[0], port)
+        ((own_name, version),) = service.cql("SELECT cluster_name, schema_version FROM system.local")
+        assert name == own_name and str(version).encode() in versions
+        assert opened(service.kvs).other_ports({port}) == []
+
+
+@pytest.mark.long("cassandra")
+def test_thrift_of_another_cluster_of_the_same_name_is_refused(service, opened, tmp_path, monkeypatch):
+    port = service.cluster.thrift_port or pytest.skip("This version has no Thrift.")
+    (tmp_path / service.cluster.folder.name).mkdir()
+    other = Cassandra(tmp_path / service.cluster.folder.name, {})
+    other.create(service.cluster.version)
+    store = opened(service.kvs)
+    monkeypatch.setattr(taken(), "end_of", lambda host, to: (other.addresses[0] if to == port else host, to))
+    try:
+        other.start()
+        refusal = refused(store.other_ports, {port})
+    finally:
+        other.stop()
+    assert refusal.code == "kvs-identity" and "with another schema" in refusal.found
+    assert "as port in atlasdb_kvs_overrides" in refusal.do
+
+
+def test_a_password_that_ends_in_a_line_break_is_called_that(service, opened):
+    assert "ends in a line break" in refused(opened, {**service.kvs, "password": f"{service.password}\n"}).found

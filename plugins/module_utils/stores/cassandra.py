@@ -12,14 +12,14 @@ import time
 from ..bound import ABSENT, ACTIVE, AMBIGUOUS, INVALIDATED, StoreState
 from ..proofs import Guard
 from ..refusal import Refusal
-from . import cassandra_cluster, cassandra_punch, cassandra_row, lock
+from . import cassandra_cluster, cassandra_punch, cassandra_row, cassandra_thrift, lock
 from .bound_changes import another_number, is_restored, next_bound, require_openable, require_restorable, require_usable
 from .cassandra_connection import THRIFT_PORT, CassandraConnection, NotUnderstood, Unsettled
 from .cassandra_login import CassandraLogins
 from .cassandra_record import CassandraRecord
 from .cassandra_rights import missing_use
 from .cassandra_row import TABLE, Cell, Cells
-from .interface import PUNCH_TABLE, Change, LoginChange, LoginState, Record, Store, unseen
+from .interface import PUNCH_TABLE, Change, Finding, LoginChange, LoginState, Record, Store, unseen
 
 SETTLE_SECONDS = 45
 _PAUSE_SECONDS = 0.3
@@ -37,6 +37,7 @@ class CassandraStore(Store):
         self._keyspace = kvs.get("keyspace") or ""
         if not _KEYSPACE.match(self._keyspace):
             raise Refusal("config-invalid", f"The keyspace {self._keyspace!r} is not one that Cassandra could have.")
+        self._hosts = kvs.get("hosts") or []
         self._thrift_port = kvs.get("thrift_port") or THRIFT_PORT
         self._connection = CassandraConnection(kvs)
         self._record = CassandraRecord(self._connection, self._keyspace)
@@ -75,6 +76,11 @@ class CassandraStore(Store):
 
     def record_at_risk(self) -> Refusal | None:
         return self._record.at_risk()
+
+    def other_ports(self, used: set[int]) -> list[Finding]:
+        if self._thrift_port not in used:
+            return []
+        return cassandra_thrift.same_cluster(self._connection, self._hosts, self._thrift_port)
 
     def filled_table(self) -> str | None:
         return cassandra_cluster.filled_table(self._connection, self._keyspace)
