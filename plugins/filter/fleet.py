@@ -59,6 +59,7 @@ SERVICE_VARIABLES = (
     "timelock_accept_identity",
     "timelock_ignore_sessions",
     "timelock_kvs_known_clients",
+    "timelock_kvs_poolers",
     "timelock_migration",
 )
 """Variables that belong to a service: its nodes must not differ in them."""
@@ -271,6 +272,7 @@ def fleet_stores(hosts, hostvars):
                 "kvs": kvs,
                 "ignore_sessions": [given] if isinstance(given, Mapping) else given,
                 "known_clients": variables.get("timelock_kvs_known_clients") or [],
+                "poolers": variables.get("timelock_kvs_poolers") or [],
                 **({"new_login": dict(login)} if login else {}),
             }
     return list(stores.values())

@@ -159,6 +159,13 @@ options:
         type: list
         elements: str
         default: []
+      poolers:
+        description: The poolers that lead to this PostgreSQL database, each as C(host:port). Each is asked for its
+          clients, also if no node uses it.
+        type: list
+        elements: str
+        default: []
+        version_added: 0.4.0
   playing:
     description: The names of the hosts that take part in this run. A service is refused if only some of its nodes take
       part.

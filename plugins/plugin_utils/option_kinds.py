@@ -22,6 +22,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.addresses import 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.validation import checker_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.waves import sizes_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres_parameters import hosts_of
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.internal_variables import COLLECTION, read_yaml
 
 Test = Callable[[Any], bool]
@@ -103,6 +104,14 @@ def _is_addresses(value: Any) -> bool:
     return True
 
 
+def _is_servers(value: Any) -> bool:
+    try:
+        servers = hosts_of({"hosts": [str(one).strip() for one in check_type_list(value)]})
+    except (TypeError, Refusal):
+        return False
+    return all(re.fullmatch(r"[\w.-]+|[0-9a-fA-F:.]+", host) for host, _port in servers)
+
+
 def _is_waves(value: Any) -> bool:
     try:
         return bool(sizes_of(value))
@@ -154,6 +163,7 @@ _NARROWER = {
 _WIDER = {
     "timelock_ignore_sessions": Kind("a list of dictionaries with the keys user and application", _is_sessions),
     "timelock_kvs_known_clients": Kind("a list of IP addresses or networks", _or_nothing(_is_addresses)),
+    "timelock_kvs_poolers": Kind("a list of host:port", _or_nothing(_is_servers), is_shown=False),
     "timelock_migration": _TEXT,  # The plan judges the choice.
     "timelock_protocol": Kind("http or https", _or_nothing(lambda value: str(value).lower() in ("http", "https"))),
     "timelock_waves": Kind("a list of numbers from 1 up", _is_waves),

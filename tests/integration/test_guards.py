@@ -50,6 +50,17 @@ GUARDS = {
         "stores/postgres.py", "not confirmed and self._connection.standbys().any_synchronous",
         f"{EFFECTS}::test_no_invalidation_counts_while_a_synchronous_standby_is_away",
     ),
+    "an_asynchronous_standby_is_waited_for": Guard(
+        "stores/postgres.py", "standbys.are_behind(position)",
+        f"{EFFECTS}::test_an_invalidation_waits_for_an_asynchronous_standby_that_is_behind",
+    ),
+    "a_change_by_the_client_waits_for_the_standbys": Guard(
+        "stores/postgres.py", "self._standbys_that_have_it(confirmed=False)",
+        f"{EFFECTS}::test_the_run_that_leaves_the_change_to_a_client_waits_for_the_synchronous_standby_too", "()",
+    ),
+    "a_server_that_withholds_its_timeline_must_have_run_on": Guard(
+        "identity.py", "started[0] != started[1]", f"{UNITS}/test_identity.py"
+    ),
     "a_change_of_the_bound_is_read_back": Guard(
         "stores/postgres.py", "is_achieved(after)",
         f"{STORE}::test_a_value_that_a_trigger_puts_in_place_of_ours_is_noticed", "True",
@@ -329,6 +340,12 @@ GUARDS = {
     ),
     "every_session_that_is_not_the_poolers_own_counts": Guard(
         "pooler_sessions.py", "direct + pooled", f"{PLAN}/test_session_way.py", "pooled",
+    ),
+    "a_new_session_is_the_poolers_only_from_its_host": Guard(
+        "pooler_sessions.py", "return from_there and", f"{PLAN}/test_session_way.py", "return",
+    ),
+    "a_pooler_that_no_node_uses_is_asked": Guard(
+        "planning/spare_poolers.py", "self._consoles or self._ports", f"{PLAN}/test_session_way.py"
     ),
     "a_proof_of_the_sessions_is_of_this_database": Guard(
         "proofs.py", '            later_identity(proof.get("kvs_identity") or {}, identity)', f"{UNITS}/test_proofs.py",

@@ -11,12 +11,14 @@ from contextlib import closing
 from dataclasses import asdict
 from functools import lru_cache
 
+from ..addresses import split
 from ..arguments import KVS, LOGIN, TIMELOCK
 from ..cluster_sessions import STORE, sessions_of
 from ..planning.facts import MIGRATE, NEW_LIST, RENAME, REVERSE, ROLLING, WHOLE, Node
 from ..planning.fence import old_login
 from ..planning.fleet import plan_fleet
 from ..planning.session_way import Asked, followed
+from ..planning.spare_poolers import Fleet, SparePoolers
 from ..planning.timelock_checks import own_namespaces
 from ..proofs import boot_id
 from ..refusal import Refusal
@@ -76,6 +78,7 @@ ARGUMENT_SPEC = {
             "new_login": LOGIN,
             "ignore_sessions": IGNORE_SESSIONS,
             "known_clients": KNOWN_CLIENTS,
+            "poolers": {"type": "list", "elements": "str", "default": []},
         },
     },
     "playing": {"type": "list", "elements": "str", "required": True},
@@ -104,8 +107,9 @@ def fleet_plan(params: dict, check_mode: bool) -> dict:
     require_requests()
     named = params["stores"]
     timelock = _look_at_timelock(params)
+    fleet = Fleet([Node.of(node) for node in params["nodes"]], params["host_looks"], params["kept"])
     with ThreadPoolExecutor(STORES_AT_ONCE) as pool:
-        views = pool.map(lambda store: _look_at_store(store, params, timelock["ahead"]), named)
+        views = pool.map(lambda store: _look_at_store(store, params, timelock["ahead"], fleet), named)
         stores = {store["service"]: view for store, view in zip(named, views)}
     if (params["fresh_timestamps"] or _is_lost(params)) and not check_mode:
         timelock["fresh"] = _fresh_timestamps(params, stores, _listed(params, timelock))
@@ -141,15 +145,17 @@ def _located(nodes: list) -> list:
     return [{**node, "addresses": found.get(node["name"], [])} for node in nodes]
 
 
-def _look_at_store(named: dict, params: dict, ahead: dict) -> dict:
+def _look_at_store(named: dict, params: dict, ahead: dict, fleet: Fleet) -> dict:
     """Everything that can be read from the store of one service."""
     kvs, new = named["kvs"], named["new_login"]
     view: dict = {"trust": trust_in(kvs), "known_clients": named["known_clients"]}
     try:
         with closing(open_store(kvs)) as store:
+            nodes = [Node.of(node) for node in params["nodes"] if node["service"] == named["service"]]
+            of_ports = store.other_ports({split(end)[1] for node in nodes for end in node.process.connected})
             view.update(sessions_of(store, named["ignore_sessions"], params["host_looks"]))
             view.update(describe_store(store))
-            nodes = [Node.of(node) for node in params["nodes"] if node["service"] == named["service"]]
+            view["replication"] += map(asdict, of_ports)
             view["punches"] = punch_look(store, nodes, params["history_hours"], ahead)
             view["elsewhere"] = store.records_elsewhere([node.name for node in nodes])
             if new or (view["record"] or {}).get("fence"):
@@ -157,6 +163,7 @@ def _look_at_store(named: dict, params: dict, ahead: dict) -> dict:
             local = [node["name"] for node in params["nodes"] if node.get("is_local") and taken().is_straight]
             asked = Asked(params["direction"], _is_lost(params), kvs, local, read_console)
             view.update(followed(view, nodes, params["host_looks"], asked))
+            view.update(SparePoolers(named["service"], view, nodes, fleet, asked).seen(named["poolers"]))
     except Refusal as refusal:
         view["refusal"] = refusal
     return view

@@ -200,4 +200,6 @@ def _host_look(item: Mapping, variables: Mapping) -> dict:
     why = str(item.get("found") or item.get("msg") or "no reason given").rstrip(".") if wrong else None
     if POOLERS in variables.get("group_names", []):
         seen.update(pooler=True, servers=item.get("servers", []))
+        if str(variables.get("ansible_connection")).rpartition(".")[2] == "local":
+            seen["is_local"] = True
     return {"host": host, "address": variables.get("ansible_host", host), "failed": why, **seen}

@@ -234,7 +234,7 @@ def shared(services: Mapping, stores: Mapping) -> dict:
 
 def _server_of(identity: Mapping):
     """The scope of a login: a PostgreSQL server or a Cassandra cluster."""
-    return identity.get("system_identifier") or tuple(identity.get("host_ids") or ())
+    return identity.get("system_identifier") or identity.get("started") or tuple(identity.get("host_ids") or ())
 
 
 def _announced(service: Service, look: Mapping) -> list:

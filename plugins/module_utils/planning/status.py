@@ -15,6 +15,7 @@ from .next_command import Next
 from .node_checks import DOWN
 from .node_state import DOWN as IS_DOWN
 from .node_state import NOT_SERVING, in_words, states_of
+from .spare_poolers import UNNAMED
 from .way_out import STATUS, causes, instructions
 
 MUST_NOT_BE = (
@@ -128,9 +129,9 @@ def trouble(service: dict, now: dict, command_for: CommandFor) -> list:
 
 
 def note_lines(services: Mapping) -> list:
-    """The notes on each service, as lines of text. Notes on TimeLock itself appear only once."""
+    """The notes on each service, as lines of text. Those that are true of all appear only once."""
     notes = [(name, note) for name, service in services.items() for note in service["notes"]]
-    of_timelock = dict.fromkeys(note for _name, note in notes if note.startswith(OF_TIMELOCK))
+    of_timelock = dict.fromkeys(note for _name, note in notes if note.startswith(OF_TIMELOCK) or note == UNNAMED)
     return [f"{name}: note: {note}" for name, note in notes if note not in of_timelock] + list(of_timelock)
 
 

@@ -17,6 +17,7 @@ from collections.abc import Callable
 from ..printable import brief
 from ..refusal import Refusal
 from ..way import explained, taken
+from .interface import stray_space
 
 _LACKING = "is missing.", "Run: pip install cassandra-driver."
 try:
@@ -90,6 +91,7 @@ else:
         def __init__(self, address: str, port: int, name: str):
             super().__init__(address, port)
             self.ssl_options = {"server_hostname": name}
+
 
 CQL_PORT = 9042
 THRIFT_PORT = 9160
@@ -188,6 +190,11 @@ class CassandraConnection:
             executor_threads=2,
             application_name="atlasdb.timelock",
         )
+
+    @property
+    def tls(self) -> ssl.SSLContext | None:
+        """That of the session; None without TLS."""
+        return self._cluster.ssl_context
 
     def hosts(self) -> list:
         """The nodes that the driver knows, for ``look(host=...)``."""
@@ -347,7 +354,9 @@ class CassandraConnection:
         causes = _causes(error)
         reason = "; ".join(dict.fromkeys(self._words(cause) for cause in causes)) or self._words(error)
         if any(isinstance(cause, (AuthenticationFailed, Unauthorized)) for cause in causes):
-            return Refusal("kvs-denied", f"{self.where} does not let {self.user or 'an unnamed user'} in: {reason}.")
+            found = f"{self.where} does not let {self.user or 'an unnamed user'} in: {reason}."
+            stray = stray_space(self._kvs.get("password"))
+            return Refusal("kvs-denied", f"{found} {stray[0]}", stray[1]) if stray else Refusal("kvs-denied", found)
         lost = Refusal("kvs-unreachable", f"No connection to {self.where}: {reason}.", self._way_out(reason))
         return explained(lost, [(host, self.port) for host in self._kvs["hosts"]])
 

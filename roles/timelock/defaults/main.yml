@@ -40,6 +40,7 @@ timelock_lost: false
 timelock_highest_issued: ""
 timelock_ignore_sessions: []
 timelock_kvs_known_clients: []
+timelock_kvs_poolers: []
 timelock_accept_unproven: ""
 timelock_accept_identity: ""
 timelock_adopt_namespace: false

@@ -8,8 +8,8 @@ argument_specs:
     short_description: The handover of services to TimeLock
     description:
       - The variables of the handover. Set them for all hosts; O(timelock_adopt_namespace), O(timelock_accept_unproven),
-        O(timelock_accept_identity), O(timelock_ignore_sessions) and O(timelock_kvs_known_clients) may be set for the
-        group of one service. They then apply only to that service.
+        O(timelock_accept_identity), O(timelock_ignore_sessions), O(timelock_kvs_known_clients) and
+        O(timelock_kvs_poolers) may be set for the group of one service. They then apply only to that service.
       - The playbooks of this collection use the role. Its entry points are V(look), V(first_plan), V(show_plan),
         V(handover), V(verdict) and V(status), and all read these variables.
     author: the atlasdb.timelock authors
@@ -262,6 +262,15 @@ argument_specs:
             V(10.0.3.17) or V(10.1.0.0/16). With the group C(cassandra_nodes), a connection from anywhere else stops the
             handover. The same holds for the clients of a pooler whose hosts are in C(postgres_poolers).
           - Never name an address of one of the service's own nodes.
+      timelock_kvs_poolers:
+        type: list
+        elements: str
+        default: []
+        version_added: 0.4.0
+        description:
+          - Every pooler that leads to the service's PostgreSQL database, as C(host:port). Each is asked for its clients
+            at the plan and in the outage, also if no node uses it. Without a port, 6432 is meant.
+          - A PgBouncer is asked for its list. If it gives none, its host must be in C(postgres_poolers).
       timelock_accept_unproven:
         type: str
         default: ""

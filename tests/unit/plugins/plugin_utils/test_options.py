@@ -103,6 +103,7 @@ def test_no_default_is_refused():
         ("timelock_ignore_sessions", [{"user": "metrics", "application": ""}]),
         ("atlasdb_stop_timeout", 60.0),
         ("timelock_kvs_known_clients", None),
+        ("timelock_kvs_poolers", "pgbouncer-2:6433, [fd00::2]:6432"),
         ("timelock_adopt_namespace", None),
         ("atlasdb_start_timeout", AnsibleValueOmittedError()),
         ("atlasdb_service_unit", 42),
@@ -259,3 +260,9 @@ def test_the_inventory_is_not_overwritten(tmp_path, name):
     inventory.touch()
     with pytest.raises(Refusal, match="is the inventory itself"):
         refuse_options({name: str(inventory), "ansible_inventory_sources": [str(inventory)]}, value_of, OF_THE_PLAN)
+
+
+@pytest.mark.parametrize("value", [["pgbouncer-2:65536"], ["postgres://o:canary@pgbouncer-2:6432"], {"pgbouncer-2": 1}])
+def test_a_pooler_that_is_no_host_and_port_is_refused_and_not_shown(value):
+    with pytest.raises(Refusal, match=r"timelock_kvs_poolers is not a list of host:port\."):
+        refuse_options({"timelock_kvs_poolers": value}, value_of)

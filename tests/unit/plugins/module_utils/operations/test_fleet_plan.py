@@ -27,15 +27,16 @@ class Invalidated(Store):
 
 def test_of_a_timelock_that_was_not_asked_nothing_is_said(monkeypatch):
     """No server is named: it is not one that has lost the namespace, nor one that agrees."""
-    read = fleets.invalidated()
+    read = fleets.invalidated(replication=[])
     monkeypatch.setattr(fleet_plan, "open_store", lambda kvs: Invalidated())
     monkeypatch.setattr(fleet_plan, "trust_in", lambda kvs: None)
     monkeypatch.setattr(fleet_plan, "describe_store", lambda store: read)
     monkeypatch.setattr(fleet_plan, "sessions_of", lambda *_: {key: read[key] for key in ("sessions", "view")})
+    lists = {"known_clients": [], "ignore_sessions": [], "poolers": []}
     params = {
         **dict.fromkeys(fleet_plan.ARGUMENT_SPEC),
         "nodes": [fleets.node(number, look=fleets.look(number, "timelock")) for number in (1, 2, 3)],
-        "stores": [{"service": "orders", "kvs": {}, "new_login": None, "known_clients": [], "ignore_sessions": []}],
+        "stores": [{"service": "orders", "kvs": {}, "new_login": None, **lists}], "host_looks": [],
         "playing": ["orders-1", "orders-2", "orders-3"],
         "servers": [], "known_clients": [], "direction": "migrate", "timeout": 1,
         "history_hours": 0,
