@@ -351,11 +351,12 @@ def run_verdict(plan, hostvars, journal_path, check_mode, playbook="migrate.yml"
 
 
 def last_reading(plan: dict, hostvars: Mapping) -> dict:
-    """The ``nodes`` to read at the end of a run, and the ``seconds`` to wait before that."""
+    """The ``nodes`` to read at the end of a run, the ``seconds`` to wait before, and whether it ``is_urgent``."""
     names = verdict.to_read_again(plan)
     voices = {name: _voice(plan["services"][name], hostvars) for name in names}
     seconds = steadiness.seconds_to_wait(voices, _steady_seconds(plan, names, hostvars), time.time())
-    return {"nodes": [node for name in names for node in plan["services"][name]["nodes"]], "seconds": ceil(seconds)}
+    nodes = [node for name in names for node in plan["services"][name]["nodes"]]
+    return {"nodes": nodes, "seconds": ceil(seconds), "is_urgent": steadiness.is_urgent(voices)}
 
 
 def _reading(plan: dict, hostvars: Mapping) -> verdict.Reading | None:

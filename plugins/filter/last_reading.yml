@@ -24,5 +24,7 @@ EXAMPLES: |
   seconds: "{{ (plan | atlasdb.timelock.last_reading(hostvars)).seconds }}"
 RETURN:
   _value:
-    description: The C(nodes) to read, and the whole C(seconds) to wait.
+    description:
+      - The C(nodes) to read, and the whole C(seconds) to wait.
+      - C(is_urgent) says whether a failed service waits for the operator. The run then waits for nothing.
     type: dict

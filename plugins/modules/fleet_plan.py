@@ -245,6 +245,11 @@ options:
     type: bool
     default: false
     version_added: 0.4.0
+  store_timeout:
+    description: Seconds to wait for the store of a service in O(playing), if it does not answer.
+    type: float
+    default: 0
+    version_added: 0.4.0
   own_run:
     description: The run that asks, at its end. A lock that it still holds is in the way of no next command.
     type: str

@@ -235,6 +235,11 @@ hooks_undone:
   returned: for O(step=restart_first) and O(step=migrated)
   type: list
   elements: str
+untried:
+  description: The results of the first nodes, if none of them could be started. The others start all the same.
+  returned: for O(step=restart_first)
+  type: list
+  elements: dict
 set_to:
   description: The bound that the rollback has set, in decimal digits. Nodes that run may have raised it since.
   returned: for O(step=reverse_raise)

@@ -253,7 +253,7 @@ class Fleet:
         # The lab's nodes take a timestamp every few seconds.
         everything["vars"]["timelock_idle_seconds"] = 1
         # Tests of these waits ask for them.
-        everything["vars"].update(timelock_steady_seconds=0, timelock_store_timeout=2, atlasdb_start_timeout=60)
+        everything["vars"].update(timelock_steady_seconds=0, timelock_store_timeout=0, atlasdb_start_timeout=60)
         change(everything)
         self.inventory.write_text(yaml.safe_dump({"all": everything}, sort_keys=False))
 

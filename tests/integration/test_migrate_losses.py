@@ -95,12 +95,12 @@ def _look(services: Fleet) -> dict:
 
 
 @pytest.mark.refuses("node-unreachable")
-def test_the_other_node_waits_while_the_lost_one_is_in_the_group(story):
+def test_the_other_node_serves_and_the_next_run_waits_while_the_lost_one_is_in_the_group(story):
     assert not story.run.ok
     said = f"{story.short.name}: in step 'restart_first': node-lost: "
     assert any(line.startswith(said) for line in story.run.verdict), story.run.verdict
     assert story.stores[story.short][0] == INVALIDATED
-    assert (story.modes[story.lost.name], story.modes[story.left.name]) == (None, None)
+    assert (story.modes[story.lost.name], story.modes[story.left.name]) == (None, "timelock")
     assert any(
         "node-unreachable" in reason and "take it out of the service's group" in reason
         for reason in story.again.reasons
@@ -116,9 +116,9 @@ def test_it_goes_on_alone_once_the_lost_one_is_taken_out(story):
 def test_no_node_is_put_back_beside_one_on_timelock_though_the_store_is_active_again(story):
     assert story.stores[story.revived][0] == ACTIVE
     assert (story.modes[story.first.name], story.modes[story.second.name]) == ("timelock", None)
-    (said,) = [line for line in story.run.verdict if "the store is active again" in line]
-    assert f"{story.first.name} serves; {story.second.name} was not started" in said
-    assert "'Nodes on both sides' in the runbook says how to go on" in said
+    assert any("no node was put back, since the store is active again" in line for line in story.run.verdict)
+    nodes = f"  Nodes: {story.first.name}: serving on TimeLock; {story.second.name}: down, and kept from starting."
+    assert nodes in story.run.last_screen and "In the way (config-mixed-active)" in story.run.tail, story.run.tail
 
 
 @pytest.mark.refuses("config-mixed-active")

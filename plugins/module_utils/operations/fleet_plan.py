@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from dataclasses import asdict
@@ -29,6 +30,7 @@ from ..stores.pgbouncer import read_console
 from ..timelock.cluster import clocks_ahead, look, open_timelock
 from ..timelock.exchange import require_requests
 from ..way import taken
+from .coordinator import STORE_AWAY
 from .kvs_sessions_info import HOST_LOOKS, IGNORE_SESSIONS, KNOWN_CLIENTS
 from .punch_look import punch_look
 from .timestamp_info import describe_store
@@ -85,6 +87,7 @@ ARGUMENT_SPEC = {
     "host_looks": HOST_LOOKS,
     "known_clients": KNOWN_CLIENTS,
     "take_over": {"type": "str"},
+    "store_timeout": {"type": "float", "default": 0},
     "own_run": {"type": "str"},
     "kept": {"type": "dict"},
     "skip_refused": {"type": "bool", "default": False},
@@ -109,7 +112,7 @@ def fleet_plan(params: dict, check_mode: bool) -> dict:
     timelock = _look_at_timelock(params)
     fleet = Fleet([Node.of(node) for node in params["nodes"]], params["host_looks"], params["kept"])
     with ThreadPoolExecutor(STORES_AT_ONCE) as pool:
-        views = pool.map(lambda store: _look_at_store(store, params, timelock["ahead"], fleet), named)
+        views = pool.map(lambda store: _await_store(store, params, timelock["ahead"], fleet), named)
         stores = {store["service"]: view for store, view in zip(named, views)}
     if (params["fresh_timestamps"] or _is_lost(params)) and not check_mode:
         timelock["fresh"] = _fresh_timestamps(params, stores, _listed(params, timelock))
@@ -143,6 +146,17 @@ def _located(nodes: list) -> list:
         addresses = pool.map(taken().addresses_of, [node["host"] for node in unseen])
         found = dict(zip((node["name"] for node in unseen), addresses))
     return [{**node, "addresses": found.get(node["name"], [])} for node in nodes]
+
+
+def _await_store(named: dict, params: dict, ahead: dict, fleet: Fleet) -> dict:
+    """The look at a store, which is repeated for ``store_timeout`` seconds while the store is away."""
+    plays = any(node["service"] == named["service"] and node["name"] in params["playing"] for node in params["nodes"])
+    deadline = time.monotonic() + (params["store_timeout"] if plays else 0)
+    while True:
+        view = _look_at_store(named, params, ahead, fleet)
+        if "refusal" not in view or view["refusal"].code != STORE_AWAY or time.monotonic() >= deadline:
+            return view
+        time.sleep(1)
 
 
 def _look_at_store(named: dict, params: dict, ahead: dict, fleet: Fleet) -> dict:

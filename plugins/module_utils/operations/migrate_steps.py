@@ -171,8 +171,17 @@ def see_handed_over(do: Do, given: Given, seen: Seen) -> Result:
 def restart_first(do: Do, given: Given, seen: Seen) -> None:
     """Refuse to start the other nodes unless the first one serves, and takes timestamps from TimeLock.
 
-    A hook that has failed keeps no other node down, so the last step judges ``hooks_undone``.
+    What says nothing of the new configuration keeps no other node down, and the last step judges it: ``hooks_undone``,
+    and the results of first nodes that were ``untried``, since they are lost or their disk is full.
     """
+    is_untried = [start.get("unreachable") or start.get("code") == "config-not-writable" for start in given.started]
+    if given.known.later_nodes and is_untried and all(is_untried):
+        seen.untried = given.started
+    else:
+        _require_first_serves(do, given, seen)
+
+
+def _require_first_serves(do: Do, given: Given, seen: Seen) -> None:
     known, before = given.known, given.read_back
     judgements.require_succeeded(known.first_nodes, given.started)
     seen.hooks_undone = judgements.hooks_undone(known.first_nodes, given.started)
@@ -210,7 +219,7 @@ def evidence(known: Known, seen: Seen, timelock_proof: Result | None) -> Evidenc
 def migrated(do: Do, given: Given, seen: Seen) -> None:
     """Wait until the first node serves on TimeLock and has invalidated the store. The invalidation is checked later."""
     known = given.known
-    restart_first(do, given, seen)
+    _require_first_serves(do, given, seen)
     seen.store = await_store(do, known, lambda store: store["state"] != ACTIVE)
     read_store(do, known, await_standbys=True)
     seen.fresh_timestamp = ask_timelock(do, known)["fresh_timestamp"]
@@ -219,6 +228,9 @@ def migrated(do: Do, given: Given, seen: Seen) -> None:
 def report(do: Do, given: Given, seen: Seen) -> None:
     """Require that all other nodes serve too, then record the outcome and release the lock."""
     later = given.known.later_nodes
+    if given.serving.untried:
+        with do.as_part_of("restart_first"):
+            judgements.require_succeeded(given.known.first_nodes, given.serving.untried)
     with do.as_part_of("restart_others"):
         judgements.require_succeeded(later, given.started)
         judgements.require_hooks_done([*given.serving.hooks_undone, *judgements.hooks_undone(later, given.started)])

@@ -183,6 +183,7 @@ class Seen:
     as_it_was = False
     words = ""
     serving: None = None
+    untried: Sequence[Result] = ()
     hooks_undone: Sequence[str] = ()
     code: str | None = None
 

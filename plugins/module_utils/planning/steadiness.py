@@ -25,9 +25,14 @@ def up_since(voice: Voice) -> float | None:
     return (voice.get("timelock_released") or {}).get("ended")
 
 
+def is_urgent(voices: Mapping[str, Voice]) -> bool:
+    """Whether a failed service was not put back, and so waits for the operator."""
+    return any((voice.get("timelock_left") or {}).get("as_it_was") is False for voice in voices.values())
+
+
 def seconds_to_wait(voices: Mapping[str, Voice], steady_seconds: Mapping[str, float], now: float) -> float:
     """The time until the last service has served for long enough; none while a failed one waits for the operator."""
-    if any((voice.get("timelock_left") or {}).get("as_it_was") is False for voice in voices.values()):
+    if is_urgent(voices):
         return 0.0
     ends = [since + steady_seconds[name] for name, voice in voices.items() if (since := up_since(voice))]
     return max([now, *ends]) - now

@@ -228,7 +228,8 @@ def _failed(plan: dict, service: dict, end: dict, voice: dict, now: dict | None,
     causes = [end["failure"]] if end["failure"] else [_told(one) for one in refusals[:1]]
     if "timelock_given_up" in voice and "timelock_failure" in voice:
         second = _told(voice["timelock_failure"])
-        causes.append({**second, "found": f"Taking it back has failed too: {second['found']}"})
+        why = "for the same cause." if second["found"] == causes[0]["found"] else f"too: {second['found']}"
+        causes.append({**second, "found": f"Taking it back has failed {why}"})
     elif not causes and end["left"]:
         causes.append(_told({"code": "node-lost", "msg": f"{end['left']}."}))
     again = None if any(one["code"] in _NOT_FOR_THIS_SERVICE for one in causes) else playbook

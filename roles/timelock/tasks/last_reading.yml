@@ -35,6 +35,7 @@
     timelock_plan_playing: "{{ timelock_first_plan.services.values() | map(attribute='nodes') | flatten }}"
     timelock_plan_kept:
     timelock_plan_asks: "{{ timelock_fresh }}"
+    timelock_plan_patience: "{{ 0 if timelock_to_read.is_urgent else timelock_store_timeout }}"
     timelock_plan_of_run: "{{ timelock_run_id }}"
   run_once: true
 

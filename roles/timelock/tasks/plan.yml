@@ -12,6 +12,7 @@
     known_clients: "{{ timelock_plan_known_clients }}"
     take_over: "{{ timelock_take_over_run or omit }}"
     own_run: "{{ timelock_plan_of_run | default(omit) }}"
+    store_timeout: "{{ timelock_plan_patience | default(0) }}"
     kept: "{{ omit if timelock_plan_kept is none else timelock_plan_kept }}"
     skip_refused: "{{ timelock_skip_refused }}"
     repair: "{{ false if timelock_has_turned | default(false) else timelock_repair }}"

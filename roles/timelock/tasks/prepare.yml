@@ -30,6 +30,7 @@
         timelock_plan_known_clients: "{{ timelock_settings.other_clients }}"
         timelock_plan_hosts: "{{ timelock_settings.nodes }}"
         timelock_plan_playing: "{{ timelock_settings.nodes }}"
+        timelock_plan_patience: "{{ timelock_store_timeout }}"
         # TimeLock is asked for a fresh timestamp below, under the lock.
         timelock_plan_asks: false
         # The new plan must match the one that the engineer has read.
