@@ -16,6 +16,7 @@ from collections.abc import Callable
 
 from ..printable import brief
 from ..refusal import Refusal
+from ..tls import client_context
 from ..way import explained, taken
 from .interface import stray_space
 
@@ -415,21 +416,11 @@ def _tls(kvs: dict):
     if not (kvs.get("tls") or kvs.get("ca_path") or kvs.get("client_cert")):
         return None
     try:
-        context = ssl.create_default_context(cafile=kvs.get("ca_path"))
-        # Cassandra 2.2 offers only ciphers that Python 3.10 and later dropped from their default list.
-        context.set_ciphers("DEFAULT")
-        # As in Java, any certificate in the trust store is trusted, even a node's own, and no extension is required.
-        context.verify_flags |= getattr(ssl, "VERIFY_X509_PARTIAL_CHAIN", 0)
-        context.verify_flags &= ~ssl.VERIFY_X509_STRICT
-        validate = kvs.get("validate_certs", True)
-        context.check_hostname = bool(validate) and kvs.get("verify_names") is not False
-        if not validate:
-            context.verify_mode = ssl.CERT_NONE
-        if kvs.get("client_cert"):
-            # Without a password, OpenSSL would prompt on the terminal if the key is encrypted.
-            context.load_cert_chain(kvs["client_cert"], kvs.get("client_key") or kvs["client_cert"], password="")
+        validate = bool(kvs.get("validate_certs", True))
+        context = client_context(kvs.get("ca_path"), kvs.get("client_cert"), kvs.get("client_key"), validate)
     except (OSError, ValueError) as error:
         found = f"The TLS files of the store cannot be used: {error}."
         do = "Correct ca_path, client_cert and client_key in atlasdb_kvs_overrides: PEM files on the controller."
         raise Refusal("kvs-unreachable", found, do) from None
+    context.check_hostname = validate and kvs.get("verify_names") is not False
     return context

@@ -20,6 +20,7 @@ from typing import Any
 
 from ..bound import MAX_LONG
 from ..refusal import Refusal
+from ..tls import client_context
 from .exchange import Reply, exchange, require_requests
 from .servers import Server, parse_server
 
@@ -149,15 +150,7 @@ def _context(
     ca_path: str | None, client_cert: str | None, client_key: str | None, validate_certs: bool, _written: tuple
 ) -> ssl.SSLContext:
     """Made once for all clients of a task, unless a file is ``_written`` anew: the system's CAs are slow to load."""
-    if validate_certs:
-        context = ssl.create_default_context(cafile=ca_path)
-    else:
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        context.check_hostname = False
-        context.verify_mode = ssl.CERT_NONE
-    if client_cert:
-        context.load_cert_chain(client_cert, client_key, password="")
-    return context
+    return client_context(ca_path, client_cert, client_key, validate_certs)
 
 
 class Transport:
