@@ -5,29 +5,31 @@
 """What an AtlasDB client makes of its ``sslConfiguration``: whom it trusts, and which keys it can show.
 
 Sources: SslConfiguration, SslSocketFactories and KeyStores of conjure-java-runtime, and runs of its release 7.45.0,
-which AtlasDB 0.905.0 has. What is known of that release alone is no sure failure.
+which AtlasDB 0.905.0 has. What another release of the library or of Java loads is no sure failure.
 """
 
 from __future__ import annotations
 
 import base64
-import binascii
 import contextlib
 import os
 import re
 import shlex
+import shutil
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk, program
+from ansible_collections.atlasdb.timelock.plugins.module_utils.der import Damaged, NotUnderstood
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk, java_pem, program
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.as_service import Place
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.java_stores import (
-    Damaged,
+    Bag,
     Jks,
-    NotUnderstood,
     Pkcs12,
     binary_store,
+    certificate_in,
+    own_certificate,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
@@ -38,18 +40,31 @@ STORE_CODE = "config-tls-missing"
 
 _LARGEST_STORE = 16 << 20
 _OPENSSL_SECONDS = 10
-_PEM_BLOCK = re.compile(r"-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \1-----", re.DOTALL)
-_RSA = bytes.fromhex("2a864886f70d010101")
-_OF_7_45 = "the library of AtlasDB 0.905.0 does not start with that"
+_PRINTED_BLOCK = re.compile(r"^-----BEGIN ([A-Z ]+)-----$([^-]*)", re.MULTILINE)
+
+_COPY = "Copy it there again, as a binary file."
+_PLAIN_CERTIFICATES = (
+    "Keep only certificates in it, in ASCII and each on lines of its own, as openssl x509 prints them."
+    " Or move that file away."
+)
+_PLAIN_KEY = (
+    "Put an RSA key there in PEM, not encrypted, in ASCII with the line ends of Unix. Its certificate comes before"
+    " those of its issuers, each once. Or use a key store in PKCS12."
+)
+_EXPORT = "Make it anew by keytool, or by openssl pkcs12 -export with its default ciphers."
 
 
 class Finding(NamedTuple):
-    """``weight`` is FAILS, MAY_FAIL or UNCHECKED. The others are those of a Refusal; ``found`` has no full stop."""
+    """``weight`` is FAILS, MAY_FAIL or UNCHECKED. The others are those of a Refusal; ``found`` has no full stop.
+
+    What may fail is sure to fail in a client whose AtlasDB is at least the version ``sure_since``.
+    """
 
     weight: str
     code: str
     found: str
     do: str = ""
+    sure_since: str = ""
 
 
 class Trust(NamedTuple):
@@ -63,6 +78,13 @@ class Trust(NamedTuple):
     lacks: str
     do: str
     hides: bool = False
+
+
+class _Key(NamedTuple):
+    """A key in PEM with its certificates. ``pem`` is None if the password does not open it, and "" without them."""
+
+    alias: str
+    pem: str | None
 
 
 @dataclass
@@ -98,7 +120,8 @@ class _Store:
     what: str
 
     def __init__(self, ssl: dict[str, str], place: Place, findings: list[Finding]):
-        self._said = {key[len(self.prefix) :]: value for key, value in ssl.items() if key.startswith(self.prefix)}
+        said = {key: value for key, value in ssl.items() if value and key.startswith(self.prefix)}
+        self._said = {key[len(self.prefix) :]: value for key, value in said.items()}
         self._place, self._findings = place, findings
         self._path = self._said.get("Path", "")
         by_name = "PEM" if self._path.rstrip("/").endswith(("key", "pem", "cer", "crt")) else "JKS"
@@ -112,8 +135,8 @@ class _Store:
             yield
         except _Unusable as error:
             self._findings.append(error.finding)
-        except Damaged:
-            self._findings.append(Finding(FAILS, STORE_CODE, f"{self._name} is cut short", "Copy it there again."))
+        except Damaged as error:
+            self._findings.append(Finding(FAILS, STORE_CODE, f"{self._name} {error}", _COPY))
         except NotUnderstood:
             self._findings.append(Finding(UNCHECKED, STORE_CODE, f"{self._name}, whose encoding only Java reads"))
 
@@ -124,11 +147,16 @@ class _Store:
         if not os.path.isabs(self._path) and self._place.folder is None:
             raise _Unusable(UNCHECKED, f"{self._name}, since it is not known in which folder the service starts")
 
-    def _doubt(self, found: str, do: str) -> None:
-        self._findings.append(Finding(MAY_FAIL, STORE_CODE, f"{self._name} {found}: {_OF_7_45}", do))
+    @contextlib.contextmanager
+    def _judging(self, path: str, do: str) -> Iterator[None]:
+        """Name the file that the block finds damaged, and the remedy."""
+        try:
+            yield
+        except Damaged as error:
+            raise _Unusable(FAILS, f"{path} {error}, so the client cannot load its {self.what}", do) from None
 
     def _binary(self) -> Jks | Pkcs12:
-        as_pem = f"If it is PEM, set {self.prefix}Type: PEM in timelock_client_ssl."
+        as_pem = f"If it is PEM, set {self.prefix}Type: PEM in timelock_client_ssl. Else copy it there again."
         if os.path.isdir(self._path):
             raise _Unusable(FAILS, f"{self._name} is a folder, and the client reads it as {self._type}", as_pem)
         content = self._content(self._path)
@@ -148,6 +176,14 @@ class _Store:
             return [os.path.join(path, name) for name in sorted(os.listdir(path)) if not name.startswith(".")]
         except OSError as error:
             raise self._unreadable(path, error) from None
+
+    def _folder_of_puppet(self, name: str) -> str:
+        path = os.path.join(self._path, name)
+        if not os.path.isdir(path):
+            self._content(path)  # which says so if it is missing, or out of reach
+            found = f"{path} is no folder, and the client needs one for its {self.what} of the type PUPPET"
+            raise _Unusable(FAILS, found, f"Correct {self.prefix}Path or {self.prefix}Type in timelock_client_ssl.")
+        return path
 
     def _content(self, path: str) -> bytes:
         try:
@@ -177,21 +213,37 @@ class _TrustStore(_Store):
 
     def read(self) -> Trust:
         self._require_known()
-        lacks = f"{self._name} lacks the authority of its certificate"
         if self._type in ("PEM", "PUPPET"):
-            path = os.path.join(self._path, "certs") if self._type == "PUPPET" else self._path
-            certificates = [one for file in self._files(path) for one in self._certificates(file)]
-            return Trust(certificates, lacks, f"Add that authority to {path} on the node, in PEM.")
+            return self._of_pem(self._folder_of_puppet("certs") if self._type == "PUPPET" else self._path)
         store, path = self._binary(), os.path.abspath(self._path)
-        if isinstance(store, Pkcs12) and store.hides:
+        if isinstance(store, Pkcs12) and store.hides and store.is_of_java():
             return self._locked(store, path)
+        if isinstance(store, Pkcs12) and (store.hides or (store.unmarked and not store.trusted)):
+            return self._unmarked(store, path)
         add = f"keytool -importcert -noprompt -alias timelock-ca -file AUTHORITY.pem -keystore {shlex.quote(path)}"
-        return Trust(store.trusted, lacks, f"Add that authority on the node: {add}")
+        return Trust(store.trusted, self._lacks(), f"Add that authority on the node: {add}")
+
+    def _lacks(self) -> str:
+        return f"{self._name} lacks the authority of its certificate"
+
+    def _unmarked(self, store: Pkcs12, path: str) -> Trust:
+        """keytool would copy nothing from such a store, with or without its password."""
+        new = _unused_name(path, "pem")
+        seen = f"only {len(store.trusted)} of its certificates" if store.trusted else "no certificate in it"
+        encrypted = "are encrypted, while the client opens it without a password, and as a rule " if store.hides else ""
+        legacy = " (OpenSSL 3 needs -legacy for an old store)" if store.hides else ""
+        return Trust(
+            store.trusted,
+            f"{self._name} is PKCS12 that keytool has not made, and the client finds {seen}: they {encrypted}lack"
+            " Java's trust attribute",
+            f"Set trustStorePath in timelock_client_ssl to {new}, with no trustStoreType, and make that on the node"
+            f"{legacy}: {shlex.join(['openssl', 'pkcs12', '-nokeys', '-in', path, '-out', new])}",
+            hides=True,
+        )
 
     def _locked(self, store: Pkcs12, path: str) -> Trust:
         """A trust store is opened without a password, and keytool's default since Java 9 then shows nothing."""
-        stem = os.path.splitext(path)[0]
-        new = f"{stem}-plain.jks" if os.path.lexists(f"{stem}.jks") else f"{stem}.jks"
+        new = _unused_name(path, "jks")
         convert = ["-srckeystore", path, "-srcstoretype", "PKCS12", "-destkeystore", new, "-deststoretype", "JKS"]
         seen = f"only {len(store.trusted)} of its certificates" if store.trusted else "no certificate in it"
         return Trust(
@@ -202,22 +254,28 @@ class _TrustStore(_Store):
             hides=True,
         )
 
-    def _certificates(self, path: str) -> list[bytes]:
-        content = self._content(path)
-        if binary_store(content) is not None:
-            found = f"{path} is a store of Java, and the client reads it as PEM"
-            raise _Unusable(FAILS, found, "Name it in trustStorePath, with trustStoreType: JKS.")
-        if content.startswith((b"0\x81", b"0\x82")):  # DER
-            return [content]
-        blocks = _blocks(content)
-        if content.strip() and not blocks:
-            found = f"{path} holds no certificate, and the client reads it as PEM for its trust store"
-            raise _Unusable(FAILS, found, "Put the authority's certificate there, or move that file away.")
-        if any(label.endswith("PRIVATE KEY") for label, _body in blocks):
-            self._doubt("holds a private key", "Keep only certificates in it.")
-        if any(label != "CERTIFICATE" and not label.endswith("PRIVATE KEY") for label, _body in blocks):
-            raise NotUnderstood
-        return [body for label, body in blocks if label == "CERTIFICATE"]
+    def _of_pem(self, path: str) -> Trust:
+        certificates, passed_over = [], []
+        for file in self._files(path):
+            content = self._content(file)
+            with self._judging(file, _PLAIN_CERTIFICATES):
+                found = self._certificates(file, content)
+            certificates += found
+            if len(found) < content.count(java_pem.BEGIN):
+                passed_over.append(file)
+        if not passed_over:
+            return Trust(certificates, self._lacks(), f"Add that authority to {path} on the node, in PEM.")
+        lacks = f"{self._lacks()}, or has it in {passed_over[0]} where the client passes it over"
+        return Trust(certificates, lacks, "Have that authority there, with nothing before BEGIN on its line.")
+
+    def _certificates(self, path: str, content: bytes) -> list[bytes]:
+        try:
+            return [one.encoded for one in java_pem.trusted_certificates(content)]
+        except Damaged:
+            if binary_store(content) is None:
+                raise
+        found = f"{path} is a store of Java, and the client reads it as PEM"
+        raise _Unusable(FAILS, found, "Name it in trustStorePath, with trustStoreType: JKS.")
 
 
 class _KeyStore(_Store):
@@ -228,98 +286,135 @@ class _KeyStore(_Store):
             return []
         self._require_known()
         keys = self._of_pem() if self._type in ("PEM", "PUPPET") else self._of_binary()
-        alias = self._said.get("KeyAlias", "").lower()
-        chosen = [(name, key) for name, key in keys if not alias or name.lower() == alias]
-        if alias and not chosen:
-            names = ", ".join(name for name, _key in keys if name) or "none with a name"
-            found = f"{self._name} has no key {alias}, but {names}"
-            sure = all(name for name, _key in keys)  # Java numbers the keys that have no name
-            raise _Unusable(FAILS if sure else MAY_FAIL, found, "Correct keyStoreKeyAlias in timelock_client_ssl.")
-        for name, key in chosen:
-            if key is None:
-                change = shlex.join(["keytool", "-keypasswd", "-alias", name, "-keystore", os.path.abspath(self._path)])
-                found = f"the key {name} in {self._name} has another password than the store"
+        chosen = [key for key in keys if self._is_chosen(key.alias)]
+        self._require_alias([key.alias for key in keys if key.pem != ""])
+        for key in chosen:
+            if key.pem is None:
+                path = os.path.abspath(self._path)
+                change = shlex.join(["keytool", "-keypasswd", "-alias", key.alias, "-keystore", path])
+                found = f"the key {key.alias} in {self._name} has another password than the store"
                 raise _Unusable(FAILS, found, f"Give it the store's password on the node: {change}")
-        return [key for _name, key in chosen if key]
+        return [key.pem for key in chosen if key.pem]
 
-    def _of_binary(self) -> list[tuple[str, str | None]]:
-        """Each key's alias and PEM; None for a key that the password does not open."""
-        store, password = self._binary(), self._said.get("Password")
-        do = "Correct keyStorePassword in timelock_client_ssl."
-        if not password:
-            raise _Unusable(MAY_FAIL, f"{self._name} has no keyStorePassword to open a key with", do)
-        if not store.has_password(password):
-            raise _Unusable(FAILS, f"keyStorePassword is not the password of {self._name}", do)
+    def _is_chosen(self, alias: str) -> bool:
+        return self._said.get("KeyAlias", alias).lower() == alias.lower()
+
+    def _require_alias(self, aliases: list[str]) -> None:
+        if "KeyAlias" in self._said and not any(map(self._is_chosen, aliases)):
+            others = f"but {', '.join(aliases)}" if aliases else "nor any other with a certificate"
+            found = f"{self._name} has no key {self._said['KeyAlias'].lower()}, {others}"
+            raise _Unusable(FAILS, found, "Correct keyStoreKeyAlias in timelock_client_ssl.")
+
+    def _of_binary(self) -> list[_Key]:
+        store, password = self._binary(), self._said.get("Password", "")
+        if not password and (self._type == "JKS" or (isinstance(store, Jks) and store.keys)):
+            raise self._wrong_password()
         if isinstance(store, Pkcs12):
-            return self._by_openssl(password)
+            return self._of_pkcs12(store, password) if password or store.keys else []
+        if password and not store.has_password(password):
+            raise self._wrong_password()
         opened = [(key, key.opened(password)) for key in store.keys]
         return [
-            (key.alias, None if plain is None else _pem([("PRIVATE KEY", plain)], key.chain)) for key, plain in opened
+            _Key(key.alias, None if plain is None else _pem([("PRIVATE KEY", plain)], key.chain))
+            for key, plain in opened
         ]
 
-    def _by_openssl(self, password: str) -> list[tuple[str, str | None]]:
+    def _wrong_password(self) -> _Unusable:
+        if "Password" not in self._said:
+            found = f"{self._name} has no keyStorePassword to open a key with"
+            return _Unusable(FAILS, found, "Add keyStorePassword to timelock_client_ssl, from a vault.")
+        found = f"keyStorePassword is not the password of {self._name}, or that file is damaged"
+        return _Unusable(FAILS, found, "Correct keyStorePassword in timelock_client_ssl.")
+
+    def _of_pkcs12(self, store: Pkcs12, password: str) -> list[_Key]:
+        """Without a password Java checks no MAC and reads no encrypted certificate, but it tries to open the keys."""
+        with self._judging(self._path, _EXPORT):
+            if password and not store.has_password(password):
+                raise self._wrong_password()
+            store.require_ciphers_of_java()
+        if not re.fullmatch("[ -~]*", password):
+            found = f"the password of {self._name} is not ASCII, and Java 17 opens no PKCS12 with such a one"
+            self._findings.append(Finding(MAY_FAIL, STORE_CODE, found, "Give the store a password in ASCII."))
+        if store.has_plain_key and not store.keys:
+            found = f"the key in {self._name} is not encrypted, and Java passes over such a key"
+            self._findings.append(Finding(MAY_FAIL, STORE_CODE, found, _EXPORT))
+            return []
+        if store.keys:
+            self._require_alias([key.alias or "" for key in store.keys])
+        plain, certificates = _bags_in(self._by_openssl(store, password))
+        if len(plain) != len(store.keys):
+            raise NotUnderstood
+        certificates = certificates if password else store.unmarked
+        for one in certificates:
+            certificate_in(one.content)
+        keys = []
+        for key, content in zip(store.keys, plain):
+            own = own_certificate(key, certificates)
+            issuers = [one.content for one in certificates if one is not own and one.key_id is None]
+            keys.append(_Key(key.alias or "", _pem([("PRIVATE KEY", content)], [own.content, *issuers]) if own else ""))
+        return keys
+
+    def _by_openssl(self, store: Pkcs12, password: str) -> str:
         """Python has no ciphers. Java 8 encrypts with one that OpenSSL 3 has only among its legacy."""
         os.environ["KEY_STORE_PASSWORD"] = password
-        command = ["openssl", "pkcs12", "-in", os.path.abspath(self._path), "-nodes"]
+        command = ["openssl", "pkcs12", "-in", os.path.abspath(self._path), "-nodes", "-nomacver"]
         for more in ([], ["-legacy"]):
             with contextlib.suppress(OSError):
                 answer = program.ask([*command, "-passin", "env:KEY_STORE_PASSWORD", *more], _OPENSSL_SECONDS)
                 if answer.status == 0:
-                    return _keys_in_bags(answer.output)
-        found = f"whether TimeLock takes the key in {self._name}: the password is right, and no openssl opens it"
-        raise _Unusable(UNCHECKED, found)
+                    return answer.output
+                if "cipherfinal error" in answer.words and len(store.keys) == 1:
+                    raise self._wrong_password()
+        if not password and shutil.which("openssl") is None and not store.has_password(""):
+            raise self._wrong_password()
+        is_right = "the password is right, and " if password and store.has_mac else ""
+        raise _Unusable(UNCHECKED, f"whether TimeLock takes the key in {self._name}: {is_right}no openssl opens it")
 
-    def _of_pem(self) -> list[tuple[str, str | None]]:
-        if self._said.get("Password"):
-            self._doubt("is PEM, and has a keyStorePassword", "Remove keyStorePassword from timelock_client_ssl.")
+    def _of_pem(self) -> list[_Key]:
         if self._type == "PEM":
-            return [(os.path.basename(file), self._pem_key(file, file)) for file in self._files(self._path)]
-        folder = os.path.join(self._path, "private_keys")
-        names = [os.path.basename(file) for file in self._files(folder) if file.endswith(".pem")]
-        return [
-            (name[: -len(".pem")], self._pem_key(os.path.join(folder, name), os.path.join(self._path, "certs", name)))
-            for name in names
-        ]
+            keys = [_Key(os.path.basename(file), self._pem_key(file, file)) for file in self._files(self._path)]
+        else:
+            of_keys, of_chains = self._folder_of_puppet("private_keys"), self._folder_of_puppet("certs")
+            keys = [
+                _Key(name[: -len(".pem")], self._pem_key(os.path.join(of_keys, name), os.path.join(of_chains, name)))
+                for name in map(os.path.basename, self._files(of_keys))
+                if name.endswith(".pem")
+            ]
+        if keys and self._said.get("Password"):
+            # Until January 2020 the library required one (conjure-java-runtime, pull request 1411).
+            found = f"{self._name} is PEM, and has a keyStorePassword, which only clients from before 2020 accept"
+            do = "Remove keyStorePassword from timelock_client_ssl."
+            self._findings.append(Finding(MAY_FAIL, STORE_CODE, found, do, sure_since="0.905.0"))
+        return keys
 
     def _pem_key(self, of_key: str, of_chain: str) -> str:
-        keys = [block for block in _blocks(self._content(of_key)) if block[0].endswith("PRIVATE KEY")]
-        chain = [body for label, body in _blocks(self._content(of_chain)) if label == "CERTIFICATE"]
-        do = "Put the key there in PEM, not encrypted, with its certificate."
-        if not keys or keys[0][0].startswith("ENCRYPTED"):
-            raise _Unusable(FAILS, f"{of_key} holds no plain private key, and the client reads one from it", do)
-        if not chain:
-            raise _Unusable(FAILS, f"{of_chain} holds no certificate for the client's key", do)
-        if not keys[0][0].startswith("RSA") and _RSA not in keys[0][1]:
-            self._doubt("is PEM, with a key that is not RSA", "Use a key store in PKCS12 or JKS.")
-        return _pem(keys[:1], chain)
+        with self._judging(of_key, _PLAIN_KEY):
+            key = java_pem.key_of(self._content(of_key))
+        with self._judging(of_chain, _PLAIN_KEY):
+            return _pem([key], [one.encoded for one in java_pem.chain_of(self._content(of_chain))])
 
 
-def _keys_in_bags(text: str) -> list[tuple[str, str | None]]:
-    """The keys in what ``openssl pkcs12`` prints. A key and its own certificate have one localKeyID."""
+def _unused_name(path: str, ending: str) -> str:
+    stem = os.path.splitext(path)[0]
+    return f"{stem}-plain.{ending}" if os.path.lexists(f"{stem}.{ending}") else f"{stem}.{ending}"
+
+
+def _bags_in(printed: str) -> tuple[list[bytes], list[Bag]]:
+    """The keys and the certificates in what ``openssl pkcs12`` prints, in the order of the store."""
 
     def attribute(bag: str, name: str) -> str:
         found = re.search(rf"^ +{name}: (.*)$", bag, re.MULTILINE)
         return found[1] if found else ""
 
-    bags = [
-        (attribute(bag, "localKeyID"), attribute(bag, "friendlyName"), block)
-        for bag in text.split("Bag Attributes")
-        for block in _blocks(bag.encode())
-    ]
-
-    def chain(key: str) -> list[bytes]:
-        certificates = [(owner, body) for owner, _alias, (label, body) in bags if label == "CERTIFICATE"]
-        return [body for wanted in dict.fromkeys((key, "")) for owner, body in certificates if owner == wanted]
-
-    return [(alias, _pem([block], chain(key))) for key, alias, block in bags if block[0].endswith("PRIVATE KEY")]
-
-
-def _blocks(content: bytes) -> list[tuple[str, bytes]]:
-    """The label and the DER of each block of PEM. Raises NotUnderstood."""
-    try:
-        return [(label, base64.b64decode(body)) for label, body in _PEM_BLOCK.findall(content.decode("latin-1"))]
-    except (binascii.Error, ValueError):
-        raise NotUnderstood from None
+    keys, certificates = [], []
+    for bag in printed.split("Bag Attributes"):
+        for label, text in _PRINTED_BLOCK.findall(bag):
+            if label == "CERTIFICATE":
+                key_id = bytes.fromhex(attribute(bag, "localKeyID")) or None
+                certificates.append(Bag(base64.b64decode(text), attribute(bag, "friendlyName"), key_id))
+            else:
+                keys.append(base64.b64decode(text))
+    return keys, certificates
 
 
 def _pem(key: list[tuple[str, bytes]], chain: list[bytes]) -> str:

@@ -35,6 +35,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.client_ssl i
     Trust,
     read_stores,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.tls import CIPHERS_OF_JAVA, NO_CHECK_TIME, PARTIAL_CHAIN
 
 ROUTE_CODE, TLS_CODE = "timelock-unreachable", "timelock-tls"
 
@@ -43,8 +44,6 @@ CONNECT_SECONDS = 3
 _SERVER_SECONDS = 8
 _LOOK_SECONDS = 40
 
-# Java trusts any certificate of its store, and does not look at the dates of one (X509_V_FLAG_*).
-_PARTIAL_CHAIN, _NO_CHECK_TIME = 0x80000, 0x200000
 _NO_AUTHORITY = (2, 7, 18, 19, 20, 21)
 """OpenSSL's X509_V_ERR_* for a chain that leads to no trusted certificate."""
 _REJECTED = re.compile(r"ALERT_(CERTIFICATE_\w+|BAD_CERTIFICATE|UNKNOWN_CA)")
@@ -56,8 +55,9 @@ _OPEN_THE_WAY = "Let the node resolve and reach these addresses, or correct time
 
 def reach(place: Place, servers: list[str], settings: dict[str, str], connect: bool) -> dict:
     """The result ``reach`` of node_info, for a client with the sslConfiguration ``settings``."""
-    # Both import at their first use.
+    # These import at their first use.
     codecs.lookup("idna")
+    codecs.lookup("utf-16-be")
     ssl.cert_time_to_seconds("Jan  1 00:00:00 2000 GMT")
     try:
         return run_in(place, lambda: _look(place, servers, settings, connect), _LOOK_SECONDS)
@@ -199,7 +199,9 @@ class _Client:
 def _context(trusted: bytes, key: str) -> ssl.SSLContext:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
-    context.verify_flags |= _PARTIAL_CHAIN | _NO_CHECK_TIME
+    # Java trusts any certificate of its store, and does not look at the dates of one.
+    context.verify_flags |= PARTIAL_CHAIN | NO_CHECK_TIME
+    context.set_ciphers(CIPHERS_OF_JAVA)
     if trusted:
         context.load_verify_locations(cadata=trusted)
     if key:

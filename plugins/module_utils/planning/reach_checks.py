@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from ..client_config.versions import parse_version
 from ..node.client_ssl import FAILS, MAY_FAIL, UNCHECKED, Finding
 from ..node.reach import ROUTE_CODE
 from ..refusal import Refusal
@@ -42,7 +43,7 @@ def _findings(node: Node, service: Service) -> list[Finding]:
     reach = node.look.get("reach")
     if not reach:
         return []
-    of_stores = [Finding(**one) for one in reach["findings"]]
+    of_stores = [_for_its_client(Finding(**one), node) for one in reach["findings"]]
     if reach["unchecked"]:
         said = f"the route to TimeLock and the handshake, by timelock_reach_unchecked ({reach['unchecked']})"
         return [*map(_unsure, of_stores), Finding(UNCHECKED, "", said)]
@@ -53,6 +54,14 @@ def _findings(node: Node, service: Service) -> list[Finding]:
         return of_stores + of_servers
     detour = f"the route that the service takes to TimeLock with its {', '.join(reach['detours'])}"
     return [*of_stores, *map(_unsure, of_servers), Finding(UNCHECKED, "", detour)]
+
+
+def _for_its_client(finding: Finding, node: Node) -> Finding:
+    try:
+        is_sure = parse_version(node.config.get("version", "")) >= parse_version(finding.sure_since)
+    except Refusal:  # no version makes it sure, or the client's is not known
+        return finding
+    return finding._replace(weight=FAILS) if is_sure else finding
 
 
 def _unsure(finding: Finding) -> Finding:

@@ -90,3 +90,9 @@ def test_a_rehearsal_and_a_repair_are_refused_as_a_migration_is(settings, store,
     assert plan(settings=settings, store=store)["todo"] == todo
     (refusal,) = plan(settings=settings, store=store, findings=[EMPTY])["refusals"]
     assert refusal["code"] == "config-tls-missing"
+
+
+@pytest.mark.parametrize(("since", "todo"), [("0.905.0", "refused"), ("0.906.0", "migrate")])
+def test_what_only_an_older_client_loads_is_refused_for_a_newer_one(since, todo):
+    finding = Finding(MAY_FAIL, "config-tls-missing", "it has a password", "Remove it.", sure_since=since)
+    assert plan(findings=[finding._asdict()])["todo"] == todo
