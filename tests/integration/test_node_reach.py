@@ -28,11 +28,10 @@ from cryptography.hazmat.primitives.asymmetric import rsa
 from lab.node import tls
 from lab.node.failures import ConfigurationRefused
 from lab.node.service_http import Server
+from store_samples import ANY_FILE, OPEN, TEXT, openssl
 from tls_parts import DAY, STORE_PASSWORD, Authority, key_store, keytool, serve, trust_store, type_keytool_line
 
 __all__ = ["serve"]
-
-OPEN = ("-J-Dkeystore.pkcs12.certProtectionAlgorithm=NONE", "-J-Dkeystore.pkcs12.macAlgorithm=NONE")
 
 
 @pytest.fixture(scope="module")
@@ -173,6 +172,52 @@ def test_a_store_that_the_client_cannot_load_is_a_sure_failure_even_with_http(ma
     only(FAILS, "is a folder", found({"trustStorePath": str(tmp_path)}))
     with pytest.raises(ConfigurationRefused):
         tls.trusted({"trustStorePath": str(tmp_path / "pem.jks")})
+
+
+@pytest.mark.parametrize(
+    ("store", "edit", "cause"),
+    [
+        ("keyStore", "CRLF", "has the line ends of Windows"),
+        ("keyStore", "the first certificate twice", "holds a certificate twice"),
+        ("keyStore", "indented", "has blanks in its private key"),
+        ("keyStore", "UTF-16", "is in UTF-16"),
+        ("trustStore", "a byte order mark", "begins with a byte order mark"),
+        ("trustStore", "joined", "joined without a line break"),
+        ("trustStore", "UTF-16", "is in UTF-16"),
+        ("trustStore", "indented", "is indented"),
+        ("trustStore", "blanks for line breaks", "no line break after a BEGIN line"),
+        ("trustStore", "escaped line breaks", "in place of its line breaks"),
+    ],
+)
+def test_pem_that_only_openssl_would_read_is_refused_with_what_was_done_to_it(made, tmp_path, store, edit, cause):
+    files = made.client if store == "keyStore" else (made.other.path, made.authority.path)
+    path, content = tmp_path / "store.pem", b"".join(Path(one).read_bytes() for one in files)
+    path.write_bytes(content)
+    assert found(made.pem | {f"{store}Path": str(path)}) == []
+    path.write_bytes((ANY_FILE | TEXT)[edit](content))
+    assert str(path) in only(FAILS, cause, found(made.pem | {f"{store}Path": str(path)})).found
+
+
+def test_an_authority_that_the_client_passes_over_is_not_said_to_be_missing(made, serve, tmp_path):
+    path = tmp_path / "trust.pem"
+    path.write_bytes(Path(made.other.path).read_bytes() + TEXT["indented"](Path(made.authority.path).read_bytes()))
+    only(FAILS, "where the client passes it over", found({"trustStorePath": str(path)}, serve(made.server)))
+
+
+def test_a_line_break_after_a_store_in_pkcs12_does_no_harm(made, java, serve, tmp_path):
+    for name in ("open.p12", "ours.p12"):
+        (tmp_path / name).write_bytes((java / name).read_bytes() + b"\n")
+    settings = {"trustStorePath": "open.p12", "keyStorePath": "ours.p12", "keyStorePassword": STORE_PASSWORD}
+    assert found(settings, serve(made.server, clients=made.authority), place=Place(None, None, str(tmp_path))) == []
+
+
+@pytest.mark.parametrize("options", ["", "-certpbe NONE"])
+def test_the_printed_line_mends_a_trust_store_that_openssl_has_exported(made, serve, tmp_path, options):
+    openssl(tmp_path, f"pkcs12 -export -nokeys -in {made.authority.path} -out t.p12 -passout pass:secret {options}")
+    url = serve(made.server)
+    finding = only(FAILS, "lack Java's trust attribute", found({"trustStorePath": str(tmp_path / "t.p12")}, url))
+    openssl(tmp_path, f"{finding.do.rpartition(': openssl ')[2]} -passin pass:secret")
+    assert f"to {tmp_path}/t.pem," in finding.do and found({"trustStorePath": str(tmp_path / "t.pem")}, url) == []
 
 
 def test_every_file_of_a_folder_counts_unless_it_is_hidden(made, serve, tmp_path):

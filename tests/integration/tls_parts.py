@@ -102,6 +102,7 @@ def serve():
     def start(certificate, clients=None, newest=ssl.TLSVersion.TLSv1_3):
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.maximum_version = newest
+        context.set_ciphers("DEFAULT:@SECLEVEL=0")  # a weak certificate is the client's to refuse
         context.load_cert_chain(*certificate)
         if clients:
             context.load_verify_locations(clients.path)
