@@ -278,7 +278,7 @@ reach:
     - C(findings) lists what is wrong with the stores, or could not be checked. C(servers) maps each URL that was tried
       to a finding, or to null if there is none.
     - A finding has the C(code), C(found) and C(do) of a refusal, and a C(weight), which is C(fails), C(may fail) or
-      C(unchecked).
+      C(unchecked). What may fail is sure to fail from the AtlasDB version C(sure_since) on, if that is not empty.
     - C(detours) lists the service's Java options that may lead it by another route, such as C(https.proxyHost).
   returned: success
   type: dict

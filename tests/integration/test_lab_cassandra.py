@@ -18,7 +18,7 @@ from cassandra.cluster import NoHostAvailable
 from cassandra.query import SimpleStatement
 
 import cassandra_here
-from lab import processes
+from lab import maven, processes
 from lab.cassandra import distribution
 from lab.cassandra.cluster import Cassandra
 
@@ -191,6 +191,6 @@ def test_a_download_that_is_not_what_was_pinned_is_refused_and_not_kept(monkeypa
 
     monkeypatch.setattr(distribution, "fetch", fetch)
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
-    with pytest.raises(distribution.WrongContent, match="cassandra-all-3.11.19.jar"):
+    with pytest.raises(maven.WrongContent, match="cassandra-all-3.11.19.jar"):
         distribution.jars.__wrapped__("3.11")
     assert [path.name for path in (tmp_path / "atlasdb-timelock-lab").iterdir()] == ["lock"]

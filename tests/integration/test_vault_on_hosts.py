@@ -99,6 +99,7 @@ def _by_the_vault(everything: dict) -> None:
     services["vars"]["timelock_client_ssl"] |= {
         "keyStorePath": CLIENT_STORE, "keyStorePassword": "{{ vault_key_store_password }}",
     }  # fmt: skip
+    services["vars"]["timelock_reach_unchecked"] = "the lab's nodes, unlike AtlasDB, take PEM with a password"
     services["children"]["orders"]["vars"]["atlasdb_kvs_overrides"] = {"password": "{{ vault_orders_password }}"}
 
 

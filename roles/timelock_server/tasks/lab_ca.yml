@@ -26,6 +26,8 @@
       - "365"
       - -subj
       - /CN=TimeLock lab authority
+      - -addext
+      - keyUsage=critical,keyCertSign,cRLSign
       - -keyout
       - "{{ timelock_server_lab_ca_directory }}/ca.key"
       - -out
