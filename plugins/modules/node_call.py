@@ -15,6 +15,12 @@ description:
     a third of a second to pack a module at its first use. So it packs one, and none while a service is down.
   - The other options, and the results, are those of O(module).
 options:
+  call_id:
+    description:
+      - A name that is the same when Ansible repeats the call after a lost connection. A repeated call waits for the
+        earlier attempt, and reports its changes too.
+    type: str
+    version_added: 0.4.0
   module:
     description: The module whose work is done.
     type: str
@@ -55,7 +61,7 @@ import zipimport
 from ansible.module_utils.basic import AnsibleModule, _load_params
 
 NODE_MODULES = ("node_info", "node_stage", "node_offline", "node_online")
-ARGUMENT_SPEC = {"module": {"type": "str", "required": True, "choices": NODE_MODULES}}
+ARGUMENT_SPEC = {"module": {"type": "str", "required": True, "choices": NODE_MODULES}, "call_id": {"type": "str"}}
 
 
 class _CompilingOnce(zipimport.zipimporter):

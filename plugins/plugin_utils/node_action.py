@@ -6,9 +6,11 @@
 
 from __future__ import annotations
 
-from ansible.plugins.action import ActionBase
+import secrets
+
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.modules.node_call import NODE_MODULES
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.reconnecting import Reconnecting
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.supported_core import require_supported_core
 
 require_supported_core()
@@ -16,7 +18,7 @@ require_supported_core()
 COLLECTION = "atlasdb.timelock"
 
 
-class NodeAction(ActionBase):
+class NodeAction(Reconnecting):
     """Base of the actions that work on a node. It validates arguments, and turns refusals into failed results."""
 
     argument_spec: dict = {}
@@ -46,7 +48,7 @@ class NodeAction(ActionBase):
 def call_of(module: str, arguments: dict) -> dict:
     """What to send to a host so that it does the work of the collection's ``module``, for ``_execute_module``."""
     if module in NODE_MODULES:
-        module, arguments = "node_call", {**arguments, "module": module}
+        module, arguments = "node_call", {**arguments, "module": module, "call_id": secrets.token_hex(8)}
     return {"module_name": f"{COLLECTION}.{module}", "module_args": arguments}
 
 

@@ -6,12 +6,12 @@
 
 from __future__ import annotations
 
-from ansible.plugins.action import ActionBase
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import later_stamp, stamp_now
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.node_action import call_of
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.reconnecting import Reconnecting
 
 
-class TimedAction(ActionBase):
+class TimedAction(Reconnecting):
     """Runs the module of the same name, and computes a lower bound for the time of its look.
 
     The bound is the start of the call plus the module's run time until the look, by its own clock. The result's return

@@ -1,0 +1,14 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The module node_info, repeated if its connection fails."""
+
+from __future__ import annotations
+
+from ansible.plugins.action.normal import ActionModule as RunsModule
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.reconnecting import Reconnecting
+
+
+class ActionModule(Reconnecting, RunsModule):
+    """See the module's documentation."""
