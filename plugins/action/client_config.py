@@ -46,8 +46,8 @@ class ActionModule(Journalled, Rendering, NodeAction):
             return probe
         embedded = params["state"] == "embedded"
         namespace = params["rename_to"]
-        rendered = None if embedded or namespace or params["new_list"] else self.rendered(params["template"], task_vars)
-        node = NodeConfig(probe, {key: params[key] for key in CONFIG}, rendered)
+        rendering = {} if embedded or namespace or params["new_list"] else self.rendering(params, task_vars)
+        node = NodeConfig(probe, {key: params[key] for key in CONFIG}, rendering.get("text"))
         before = node.read()
         anew = params["anew"] and node.can_be_made_anew
         new = node.anew() if anew else node.transformed(embedded, namespace, params["new_list"])

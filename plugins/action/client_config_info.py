@@ -27,9 +27,16 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.node_action impor
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.options import refuse_options
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.preload import preload
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.rendering import Rendering
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.task_files import refuse_task_files
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.task_files import (
+    Findings,
+    has_all_variables,
+    runs_hooks,
+    try_task_files,
+)
 
 preload(["filter.fleet"])
+
+_MEND_HOOK = "Correct that task, or give the node what it needs."
 
 
 def _absolute_files(timelock: dict | None) -> list:
@@ -69,13 +76,25 @@ class ActionModule(Rendering, NodeAction):
             _require_known_options(self._task.args.get("timelock"))
             _require_login(self._task.args.get("new_login"))
             refuse_options(task_vars, self._templar.template)
-            # The status runs no hook, and a migrated service's task files may be gone.
-            runs_hooks = task_vars.get("timelock_starts_nodes", True)
-            unseen = refuse_task_files(task_vars, self._templar, self._task, self._loader) if runs_hooks else []
+            hooks = Findings([], [], [])
+            if runs_hooks(task_vars, self._templar):
+                hooks = try_task_files(task_vars, self._templar, self._task, self._loader)
         except Refusal as refusal:
             return refusal.result()
         hooked = bool(self._templar.template(task_vars.get("atlasdb_before_stop_tasks", "")))
-        return {"taken": stamp_now(), **super().run(tmp, task_vars), "unseen_tasks": unseen, "has_stop_hook": hooked}
+        look = {"taken": stamp_now(), **super().run(tmp, task_vars)}
+        warnings = [*hooks.faults, *hooks.doubts]
+        if hooks.faults and self._would_stop(look, task_vars) and has_all_variables(task_vars):
+            faults = [{"code": "inventory-vars-invalid", "found": f"{one}.", "do": _MEND_HOOK} for one in hooks.faults]
+            look["problems"], warnings = [*look["problems"], *faults], hooks.doubts
+        return {**look, "unseen_tasks": hooks.unseen, "hook_warnings": warnings, "has_stop_hook": hooked}
+
+    def _would_stop(self, look: dict, task_vars: dict) -> bool:
+        """Whether the run would begin an outage of the node. A faulty hook must not keep a service down."""
+        if not look.get("config") or task_vars.get("timelock_has_turned"):
+            return False
+        moves = look["planned"]["changed"] or self._task.args.get("new_list")
+        return bool(moves and look["probe"]["process"]["pids"])
 
     def act(self, params: dict, task_vars: dict) -> dict:
         target = {key: params[key] for key in (*TARGET, "library_paths")}
@@ -88,8 +107,10 @@ class ActionModule(Rendering, NodeAction):
         if went_wrong(probe):
             return probe
         leaving = params["reverse"] or params["rename_to"]
-        rendered = None if leaving else self.rendered(params["template"], task_vars)
+        rendering = {} if leaving else self.rendering(params, task_vars)
+        rendered = rendering.get("text")
         look = describe(probe, {key: params[key] for key in (*CONFIG, "reverse", "rename_to")}, rendered)
+        look["content"]["rendering"] = rendering
         login = None if leaving else params["new_login"]
         return {
             "changed": False,

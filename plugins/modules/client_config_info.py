@@ -56,6 +56,10 @@ options:
     type: bool
     default: false
     version_added: 0.3.0
+  looked:
+    description: An earlier result of this module for the node. What O(template) gave then is used again.
+    type: dict
+    version_added: 0.4.0
   reach_unchecked:
     description: Why the node cannot try TimeLock now. With a reason, O(reach) only reads the stores.
     type: str
@@ -172,6 +176,10 @@ config:
     version:
       description: The version of the AtlasDB client; empty where unknown.
       type: str
+    from_template:
+      description: Whether the planned file comes from O(template).
+      type: bool
+      version_added: 0.4.0
     former:
       description: Whether the node still has the file from before its last switch to TimeLock.
       type: bool
@@ -222,6 +230,12 @@ unseen_tasks:
   returned: success
   type: list
   elements: str
+hook_warnings:
+  description: Messages about tasks in those files that may fail. Tasks that will fail are among RV(problems).
+  returned: success
+  type: list
+  elements: str
+  version_added: 0.4.0
 anew:
   description: If a run has given the node its file for TimeLock, what it would get now. Contains a C(diff) without
     secrets, C(changed), and C(problems). Else null.

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -21,7 +22,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Re
 COLLECTION = Path(__file__).resolve().parents[2]
 PREFIXES = ("atlasdb_", "timelock_")
 
-_SET_FIRST = ("timelock_now", "timelock_order", "timelock_sizes", "timelock_step", "timelock_steps")
+_SET_FIRST = ("timelock_now", "timelock_order", "timelock_plan", "timelock_sizes", "timelock_step", "timelock_steps")
 """Variables that are asked for, but that a run has set by the time that the answer matters."""
 
 
@@ -65,6 +66,7 @@ def _is_asked_for(name: str) -> bool:
     )
 
 
+@cache
 def internal_names() -> set[str]:
     """The variables that the playbooks and roles set themselves, except options with defaults."""
     found = set().union(*map(read_yaml, COLLECTION.glob("roles/*/vars/main.yml")))

@@ -16,21 +16,28 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Re
 class Rendering:
     """List this mixin before the action's base class."""
 
-    def rendered(self, template: str | None, task_vars: dict) -> str | None:
-        """The rendered text, or None without a template. Raises Refusal ``config-template`` if rendering fails."""
+    def rendering(self, params: dict, task_vars: dict) -> dict:
+        """The ``text`` of the option template, and what it was made ``of``. Raises Refusal ``config-template``.
+
+        The one in the option looked is used again, since a template may give another text each time.
+        """
+        template = params["template"]
         if template is None:
-            return None
-        lookup = lookup_loader.get("ansible.builtin.template", loader=self._loader, templar=self._templar)
+            return {}
         # The template gets the complete URLs that the run uses, even if the inventory abbreviates them.
-        timelock = self._task.args.get("timelock")
-        servers = {"timelock_server_urls": timelock["servers"]} if timelock else {}
+        servers = {"timelock_server_urls": params["timelock"]["servers"]} if params["timelock"] else {}
+        made_of = {"template": template, **servers}
+        earlier = (params["looked"] or {}).get("content", {}).get("rendering") or {}
+        if earlier.get("of") == made_of:
+            return earlier
+        lookup = lookup_loader.get("ansible.builtin.template", loader=self._loader, templar=self._templar)
         try:
             _require_within_limit(lookup.find_file_in_search_path(task_vars, "templates", template, True))
             (text,) = lookup.run([template], variables={**task_vars, **servers})
         except AnsibleError as error:
             said = redact(str(error)).splitlines()[0].rstrip(".")
             raise Refusal("config-template", f"{template} cannot be rendered: {said}.") from None
-        return str(text)
+        return {"of": made_of, "text": str(text)}
 
 
 def _require_within_limit(path: str | None) -> None:

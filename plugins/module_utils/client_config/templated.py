@@ -6,11 +6,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+import re
+from collections.abc import Collection, Iterator
 
 from ..refusal import Refusal
 from .differences import diff_of
-from .documents import Document, parse
+from .documents import Document, Mapping, Node, Scalar, Sequence, parse
 from .logins import NewLogin
 from .reading import TIMELOCK, ClientConfig, read_config
 from .redaction import mask, masked
@@ -18,6 +19,7 @@ from .transform import TimelockBlock, Transformed, to_timelock
 
 _SAME = ("namespace", "store", "kvs")
 """What a migration never changes."""
+_COMMENT = re.compile(r"#[^\r\n]*")
 
 
 def templated(
@@ -74,6 +76,28 @@ def templated(
         _diff(old_text, document) + new.diff_redacted,
         [*(["The install configuration comes from the template."] if rendered != old_text else []), *new.summary],
     )
+
+
+def without_comments(rendered: str) -> str:
+    """A template's result without its comments, which may hold the time of rendering."""
+    document = parse(rendered)
+    parts, end = [], 0
+    for scalar in _scalars(document.root):
+        parts += [_COMMENT.sub("", document.text[end : scalar.start]), document.text[scalar.start : scalar.end]]
+        end = scalar.end
+    return "".join([document.bom, *parts, _COMMENT.sub("", document.text[end:])])
+
+
+def _scalars(node: Node | None) -> Iterator[Scalar]:
+    if isinstance(node, Scalar):
+        yield node
+    elif isinstance(node, Sequence):
+        for item in node.items:
+            yield from _scalars(item)
+    elif isinstance(node, Mapping):
+        for entry in node.entries:
+            yield from _scalars(entry.key)
+            yield from _scalars(entry.value)
 
 
 def _diff(old_text: str, new: Document) -> str:

@@ -46,6 +46,7 @@ ARGUMENT_SPEC = {
     "rename_to": {"type": "str"},
     "new_list": {"type": "bool", "default": False},
     "reach": {"type": "bool", "default": False},
+    "looked": {"type": "dict"},
     "reach_unchecked": {"type": "str"},
     "library_paths": {"type": "list", "elements": "path", "default": []},
 }

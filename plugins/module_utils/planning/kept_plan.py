@@ -118,9 +118,10 @@ def _difference(before: dict, now: dict) -> str | None:
 
 
 def _differs_by_others(before: dict, now: dict) -> bool:
-    """Whether the service shares a runtime file, and all that is its own in the files, or is to be, is as planned."""
+    """Whether only a template's comments have changed, or other services' blocks in a shared runtime file."""
     own = now["own_digests"]
-    return bool(before.get("shares_with")) and all(own.values()) and before.get("own_digests") == own
+    may_differ = before.get("shares_with") or now.get("from_template")
+    return bool(may_differ) and all(own.values()) and before.get("own_digests") == own
 
 
 def _way(plan: dict) -> str:

@@ -2,6 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+# If the node does not answer, the next task says so.
+- name: Gather facts for hooks and templates
+  atlasdb.timelock.node_facts:
+  register: atlasdb_facts_gathered
+  ignore_unreachable: true
+  ignore_errors: true
+
 - name: Look at the node and its configuration
   atlasdb.timelock.client_config_info:
     path: "{{ atlasdb_config_path }}"
@@ -21,6 +28,12 @@
     reach: "{{ atlasdb_tries_timelock | default(false) }}"
     reach_unchecked: "{{ timelock_reach_unchecked | default('') or omit }}"
     template: "{{ atlasdb_config_template or omit }}"
+    # The first look of a run renders the template, and the later ones keep that text.
+    looked: >-
+      {{ {'content': {'rendering': atlasdb_look.content.rendering}}
+         if atlasdb_look.content.rendering is defined
+            and (timelock_step is defined or not timelock_starts_nodes | default(true))
+         else omit }}
     new_login: "{{ atlasdb_kvs_new_login or omit }}"
   register: atlasdb_look
   ignore_unreachable: true

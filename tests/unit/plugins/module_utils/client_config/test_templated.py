@@ -5,9 +5,17 @@
 
 from __future__ import annotations
 
+import json
+import re
+from pathlib import Path
+
+import jinja2
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
-from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.templated import templated
+from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.templated import (
+    templated,
+    without_comments,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import TimelockBlock
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
@@ -83,3 +91,30 @@ def test_a_template_that_changes_the_service_s_login_is_refused_whoever_the_coll
     with pytest.raises(Refusal, match="config-template: The template gives service_user as other"):
         changed = NEW.replace("dbLogin: orders", "dbLogin: other")
         templated(read_config(OLD, **about), OLD, changed, None, timelock=TIMELOCK, **about)
+
+
+PAGE = (Path(__file__).parents[5] / "docs/inventory.md").read_text(encoding="utf-8")
+PLAIN, WITH_RUNTIME = re.findall(r"^```jinja\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL)
+RUNTIME = "atlasdb-runtime:\n  timestampClient: {enableTimestampBatching: true}\n"
+
+
+@pytest.mark.parametrize(
+    ("template", "old", "runtime"),
+    [
+        (PLAIN, OLD, None),
+        (WITH_RUNTIME, OLD + RUNTIME, None),
+        (WITH_RUNTIME.partition("atlasdb-runtime:")[0], OLD, RUNTIME),
+    ],
+)
+def test_the_templates_of_the_manual_are_accepted(template, old, runtime):
+    variables = {"timelock_server_urls": TIMELOCK.servers, "timelock_client_ssl": {"trustStorePath": "/etc/trust.jks"}}
+    environment = jinja2.Environment(keep_trailing_newline=True, undefined=jinja2.StrictUndefined)
+    environment.filters["to_json"] = json.dumps
+    text = environment.from_string(template.replace("  keyValueService:\n    # as it was\n", KVS)).render(variables)
+    before = read_config(old, runtime, version="0.905.0")
+    assert templated(before, old, text, runtime, version="0.905.0", timelock=TIMELOCK).install_text == text
+
+
+def test_only_comments_are_left_out_of_what_a_plan_file_is_held_to():
+    text = "# at noon\na: 'x # y'  # z\nb: [c#d, {e: f}] # g\nh: |\n  # i\nj: k\n# l"
+    assert without_comments(text) == "\na: 'x # y'  \nb: [c#d, {e: f}] \nh: |\n  # i\nj: k\n"
