@@ -10,6 +10,7 @@ from collections.abc import Mapping
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.fleet_plan import ARGUMENT_SPEC, fleet_plan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.kept_plan import parse_plan
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.plan_lines import hook_warnings, shown_table
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.workflow import JOB, refuse_job
 from ansible_collections.atlasdb.timelock.plugins.module_utils.printable import printable
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import boot_id
@@ -25,6 +26,7 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.options import (
     OF_THE_PLAN,
     file_warnings,
     refuse_options,
+    report_warnings,
     version_warnings,
 )
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.service_names import named_nodes
@@ -64,7 +66,9 @@ class ActionModule(JournalledLook, OperationAction):
         for refusal in filter(None, (*refusals, astray)):
             result = _refused(result, refusal)
         warnings = [*warnings_of(misspelt(given)), *version_warnings(given), *file_warnings(task_vars, self._value_of)]
-        return {**result, "table": [*result["table"], *warnings]}
+        warnings += report_warnings(task_vars, self._value_of)
+        warnings += hook_warnings(self._task.args.get("nodes") or [], result["services"])
+        return {**result, "table": [*shown_table(result), *warnings]}
 
     def _look_at_inventory(self, task_vars: dict) -> list[Place]:
         """Add to each node the services that it is assigned to. Return the places that set the nodes' variables.

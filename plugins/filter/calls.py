@@ -19,6 +19,11 @@ _MISTAKES = {
         " plays, so nothing was done.",
         "In place of this play, write: - import_playbook: atlasdb.timelock.migrate",
     ),
+    "no plan": Refusal(
+        "plan-stale",
+        "This run has made no plan, as with --start-at-task. Nothing was done.",
+        "Run the whole playbook, without that option. It resumes an unfinished run by itself.",
+    ),
     "no awx.awx": Refusal(
         "controller-requirements",
         "The collection awx.awx is not installed.",

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import os
 import re
+import tempfile
 from collections.abc import Callable, Mapping
 from pathlib import Path
 
@@ -106,6 +107,25 @@ def file_warnings(variables: Mapping, value_of: Callable) -> list[str]:
         for name, path in files.items()
         if path and _becomes_inventory(str(path), variables, value_of)
     ]
+
+
+def report_warnings(variables: Mapping, value_of: Callable) -> list[str]:
+    """A line if the run could not write its journal and report. The trial leaves no file and no folder."""
+    if "timelock_report_dir" not in variables:
+        return []
+    folder = Path(os.path.expanduser(os.path.expandvars(str(value_of(variables["timelock_report_dir"]))))).absolute()
+    nearest = next(one for one in (folder, *folder.parents) if os.path.lexists(one))
+    try:
+        with tempfile.TemporaryFile(dir=nearest, buffering=0) as trial:
+            trial.write(b"\n")
+    except OSError as error:
+        return [
+            printable(
+                f"Warning: a run will have no journal and no report, since {folder} cannot be written ({nearest}:"
+                f" {error.strerror}). Set timelock_report_dir to a folder that you can write."
+            )
+        ]
+    return []
 
 
 def version_warnings(places: list[Place]) -> list[str]:

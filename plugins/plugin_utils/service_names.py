@@ -26,8 +26,8 @@ FLEET = "atlasdb_services"
 def named_nodes(nodes: list[dict], places: VariablePlaces, seen: TaskVariables, templar: Templar) -> list[dict]:
     """``nodes``, each with ``named``: every service that it is assigned to, with the first place that does so.
 
-    ``in_group_of`` has those of them that one of its groups is called after. The nodes are those of the whole fleet, as
-    the filter fleet_nodes gives them.
+    ``in_group_of`` has those of them that one of its groups is called after. ``hides_group`` says whether a group has
+    the host's name. The nodes are those of the whole fleet, as the filter fleet_nodes gives them.
     """
     groups = {spelt: name for name in {node["service"] for node in nodes} for spelt in (name, _as_a_group(name))}
     found = []
@@ -36,7 +36,9 @@ def named_nodes(nodes: list[dict], places: VariablePlaces, seen: TaskVariables, 
         names = _names(places.of(host), host, seen, templar) + _by_groups(host, groups)
         named = {name: where for name, where in reversed(names) if name}
         own = {group.name for group in host.get_groups()}
-        found.append({**node, "named": named, "in_group_of": [one for one in named if {one, _as_a_group(one)} & own]})
+        in_group_of = [one for one in named if {one, _as_a_group(one)} & own]
+        hides_group = host.name in places.inventory.groups
+        found.append({**node, "named": named, "in_group_of": in_group_of, "hides_group": hides_group})
     return found
 
 

@@ -12,6 +12,7 @@ import re
 from collections import defaultdict
 
 from ..client_config.reading import LEADER
+from ..printable import limit_to
 from ..proofs import REASONS, require_reason
 from ..refusal import Refusal
 from ..timelock.servers import in_order
@@ -145,9 +146,11 @@ def split_services(services: dict, playing: list) -> dict:
     for name, nodes in services.items():
         missing = [node["name"] for node in nodes if node["name"] not in playing]
         if missing and len(missing) < len(nodes):
-            refusals[name] = Refusal(
-                "inventory-service-split", f"This run leaves out {', '.join(missing)} of the service {name}."
-            )
+            found, do = f"This run leaves out {', '.join(missing)} of the service {name}.", None
+            if hiding := [node["name"] for node in nodes if node.get("hides_group") and node["name"] in playing]:
+                found += f" {hiding[0]} names a host and a group, and --limit takes the host."
+                do = f"Rename one of them, or name every node: {limit_to(node['name'] for node in nodes)}"
+            refusals[name] = Refusal("inventory-service-split", found, do)
     return refusals
 
 

@@ -6,10 +6,34 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections import defaultdict
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from .facts import MIGRATE
+from ..printable import printable
+from .facts import MIGRATE, MOVES, REFUSED
+from .fleet import table
+
+
+def shown_table(plan: Mapping[str, Any]) -> list[str]:
+    """The plan's table. If the fleet as a whole is refused, no service would move."""
+    if not plan["refusals"]:
+        return list(plan["table"])
+    services = {
+        name: {**one, "todo": REFUSED} if one["todo"] in MOVES else one for name, one in plan["services"].items()
+    }
+    rows = len(services) + 1
+    return [*map(printable, table(services)[:rows]), *plan["table"][rows:]]
+
+
+def hook_warnings(nodes: Sequence[Mapping], services: Mapping[str, Mapping]) -> list[str]:
+    """A line for each task of a hook that may fail, on the nodes of the ``services`` that would move."""
+    where = defaultdict(list)
+    for node in nodes:
+        if services.get(node["service"], {}).get("todo") in MOVES:
+            for warning in (node["look"] or {}).get("hook_warnings", []):
+                where[warning].append(node["name"])
+    return [printable(f"Warning: a hook may fail on {', '.join(names)}: {one}.") for one, names in where.items()]
 
 
 def plan_lines(
