@@ -61,7 +61,10 @@ import zipimport
 from ansible.module_utils.basic import AnsibleModule, _load_params
 
 NODE_MODULES = ("node_info", "node_stage", "node_offline", "node_online")
-ARGUMENT_SPEC = {"module": {"type": "str", "required": True, "choices": NODE_MODULES}, "call_id": {"type": "str"}}
+ARGUMENT_SPEC: dict[str, dict] = {
+    "module": {"type": "str", "required": True, "choices": NODE_MODULES},
+    "call_id": {"type": "str"},
+}
 
 
 class _CompilingOnce(zipimport.zipimporter):

@@ -40,7 +40,7 @@ _LATE = trust_as_template("{{ 1 / 0 }}")
 _ALWAYS_LATE = (
     "lookup", "query", "q", "vars", "ansible_failed_task", "ansible_failed_result", "ansible_loop", "ansible_loop_var",
     "ansible_index_var", "ansible_play_batch", "ansible_play_hosts", "ansible_play_hosts_all", "play_hosts",
-    "ansible_play_name", "ansible_delegated_vars", "ansible_parent_role_names", "ansible_parent_role_paths",
+    "ansible_play_name", "ansible_delegated_vars", "ansible_parent_role_names", "ansible_parent_role_paths", "_task",
 )  # fmt: skip
 _DEFINE_ANY_NAME = ("include_vars", "setup", "gather_facts", "getent", "hostname", "add_host", "group_by")
 

@@ -81,6 +81,7 @@ def test_a_host_that_stays_away_is_tried_four_times_or_as_its_variables_say(tmp_
     assert own.index("ServerAliveInterval=99") < own.index("ServerAliveInterval=10")
 
 
+@pytest.mark.long("faults")
 def test_each_delegate_has_its_own_setting_and_a_users_task_is_not_repeated(tmp_path):
     hosts = {"node.invalid": {"ansible_ssh_retries": 0}, "store.invalid": {}, "hook.invalid": {}}
     look = {"atlasdb.timelock.kvs_sockets_info": {}, "delegate_to": "{{ item }}.invalid", "loop": ["store", "node"]}
