@@ -27,7 +27,9 @@
     - name: Rename
       ansible.builtin.include_role:
         name: atlasdb.timelock.timelock
-        tasks_from: "{{ 'side_by_side' if hostvars['localhost'].timelock_at_once > 1 else 'rename' }}.yml"
+        tasks_from: >-
+          {{ 'no_plan' if hostvars['localhost'].timelock_plan is not defined
+             else 'side_by_side' if hostvars['localhost'].timelock_at_once > 1 else 'rename' }}.yml
         rolespec_validate: false
       when: not ansible_check_mode
 

@@ -19,7 +19,7 @@ from .client_config.renaming import to_namespace
 from .client_config.reversal import Former, to_embedded
 from .client_config.server_list import to_servers
 from .client_config.store_settings import Problem
-from .client_config.templated import templated
+from .client_config.templated import templated, without_comments
 from .client_config.transform import SSL_OPTIONS, TimelockBlock, Transformed, diff, tls_problems, to_timelock
 from .node.switching import SWITCHED
 from .refusal import CODES, Refusal
@@ -113,15 +113,20 @@ class NodeConfig:
         return hashlib.sha256(repr(texts).encode("utf-8")).hexdigest()
 
     def own_digest(self, planned: Transformed | None) -> str:
-        """The same, and of what is ``planned``, without the runtime file's other blocks, which may be another's."""
+        """The same, and of what is ``planned``, without the runtime file's other blocks, which may be another's.
+
+        The comments of a template do not count either.
+        """
         files = [(self.install, self.runtime), *([(planned.install_text, planned.runtime_text)] if planned else [])]
         root = self._options["runtime_config_root"]
         texts = [(install, runtime_block_text(runtime, root)) for install, runtime in files]
-        return hashlib.sha256(repr((texts, self._rendered)).encode("utf-8")).hexdigest()
+        rendered = self._rendered
+        if planned and planned.install_text == rendered:
+            rendered = without_comments(planned.install_text)
+            texts[-1] = (rendered, texts[-1][1])
+        return hashlib.sha256(repr((texts, rendered)).encode("utf-8")).hexdigest()
 
-    def transformed(
-        self, embedded: bool = False, namespace: str | None = None, new_list: bool = False
-    ) -> Transformed:
+    def transformed(self, embedded: bool = False, namespace: str | None = None, new_list: bool = False) -> Transformed:
         """The configuration rewritten for TimeLock, for ``embedded`` timestamps, or for another ``namespace``.
 
         With ``new_list`` only the list of servers changes.
@@ -217,6 +222,7 @@ def describe(probe: dict, options: dict, rendered: str | None = None) -> dict:
             "timelock": config.timelock and asdict(config.timelock),
             "shared": config.shared(),
             "version": node.version,
+            "from_template": rendered is not None,
             "former": node.former is not None,
             "quorum": config.quorum,
             "punch_interval": config.punch_interval,

@@ -9,18 +9,18 @@ from __future__ import annotations
 from contextlib import ExitStack
 
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
-from ansible.plugins.action import ActionBase
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operation import attempt
 from ansible_collections.atlasdb.timelock.plugins.module_utils.printable import printable
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.way import taking
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.reconnecting import Reconnecting
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.ssh_way import SshWay
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.supported_core import require_supported_core
 
 require_supported_core()
 
 
-class OperationAction(ActionBase):
+class OperationAction(Reconnecting):
     """Base of the actions whose module has the same name, options and operation.
 
     If the task is delegated to ``timelock_via``, the operation still runs here, and connects through that host. For any

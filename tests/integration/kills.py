@@ -130,7 +130,7 @@ HARMLESS = ("debug", "fail", "set_fact", "set_stats", "import_role", "include_ro
 
 LOOKS = (
     "client_config_info", "fleet_plan", "handover_check", "kvs_sessions_info", "kvs_sockets_info", "node_info",
-    "timelock_info", "timestamp_info",
+    "node_facts", "say", "timelock_info", "timestamp_info",
 )  # fmt: skip
 """Modules of the collection that change nothing, and say so in their documentation."""
 

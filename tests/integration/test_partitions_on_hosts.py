@@ -30,7 +30,7 @@ def story(tmp_path_factory):
         told = SimpleNamespace(fleet=fleet)
         fleet.set(
             timelock_waves=[len(SERVICES)], timelock_max_failed_services=len(SERVICES), timelock_session_wait=5,
-            ansible_timeout=5,
+            ansible_timeout=5, ansible_ssh_retries=1,
         )  # fmt: skip
         lost = []
         told.run = fleet.begin("migrate.yml", breakpoints=tuple(f"begin-{step}" for step in SERVICES.values()))

@@ -73,7 +73,7 @@ def _write(fleet: HostFleet, **variables: object) -> None:
     def change(everything: dict) -> None:
         everything["vars"] |= {
             "ansible_timeout": 5, "timelock_waves": [2], "timelock_max_failed_services": 2, "timelock_session_wait": 5,
-            "timelock_quiet_seconds": 1, "timelock_idle_seconds": 1, **variables,
+            "timelock_quiet_seconds": 1, "timelock_idle_seconds": 1, "ansible_ssh_retries": 1, **variables,
         }  # fmt: skip
         everything["hosts"] = {GATE: {"ansible_host": fleet.lab.hosts[GATE].address}}
         # They are where the controller has no way to.

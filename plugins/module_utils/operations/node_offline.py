@@ -50,7 +50,7 @@ def node_offline(module: AnsibleModule, result: dict) -> None:
         require_current(node.install, run)
         result["changed"] = state == "tried" or (state != "proved" and would_change(node, stop, planned))
         return
-    with node_lock(node.install, run.run_id, parameters["lock_timeout"]):
+    with node_lock(node.install, run.run_id, parameters["lock_timeout"], parameters.get("call_id"), result):
         obey(node.install, run, holds=state in ("offline", "held"))
         restarts = Restarts(node)
         if state in ("proved", "tried"):

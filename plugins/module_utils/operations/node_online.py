@@ -45,7 +45,7 @@ def node_online(module: AnsibleModule, result: dict) -> None:
         result["switched"] = result["changed"] = _change(node, run, parameters, restarts, effects=False)
         result["started"] = parameters["start"] and result["switched"]
         return
-    with node_lock(node.install, run.run_id, parameters["lock_timeout"]):
+    with node_lock(node.install, run.run_id, parameters["lock_timeout"], parameters.get("call_id"), result):
         obey(node.install, run)
         result["switched"] = result["changed"] = _change(node, run, parameters, restarts, effects=True)
         result.update(started=False, proof=None, proofs=[])

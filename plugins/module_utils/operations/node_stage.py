@@ -45,7 +45,7 @@ def node_stage(module: AnsibleModule, result: dict) -> None:
         require_current(node.install, run)
         _stage(node, run, parameters, content, runtime_content, result, effects=False)
         return
-    with node_lock(node.install, run.run_id, parameters["lock_timeout"]):
+    with node_lock(node.install, run.run_id, parameters["lock_timeout"], parameters.get("call_id"), result):
         obey(node.install, run)
         _stage(node, run, parameters, content, runtime_content, result, effects=True)
 

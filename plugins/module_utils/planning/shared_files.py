@@ -19,7 +19,7 @@ def sharing(services: Mapping[str, list]) -> dict[str, dict]:
     """The keys of each service's plan that tell of shared files. ``services`` are their nodes by name.
 
     ``shares_with``: the services with another block in a runtime file of its nodes. ``own_digests``: as ``digests``,
-    but without those blocks.
+    but without those blocks and a template's comments. ``from_template``: whether every node has a template.
     """
     readers = defaultdict(list)
     for name, nodes in services.items():
@@ -34,6 +34,7 @@ def sharing(services: Mapping[str, list]) -> dict[str, dict]:
         name: {
             "shares_with": sorted(others[name]),
             "own_digests": {node["name"]: (config_of(node) or {}).get("own_digest") for node in nodes},
+            "from_template": all(config_of(node).get("from_template") for node in nodes),
         }
         for name, nodes in services.items()
     }

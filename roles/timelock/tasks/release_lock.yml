@@ -36,5 +36,5 @@
       when: not timelock_locks.all_are_free
 
     - name: Say which locks are free
-      ansible.builtin.debug:
-        msg: "{{ timelock_locks.lines }}"
+      atlasdb.timelock.say:
+        lines: "{{ timelock_locks.lines }}"

@@ -3,7 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # The run.
-timelock_first_plan: "{{ hostvars['localhost'].timelock_plan }}"
+timelock_first_plan: >-
+  {{ hostvars['localhost'].timelock_plan | default(undef('no plan' | atlasdb.timelock.refusal_for)) }}
 timelock_run_id: "{{ timelock_first_plan.run_id }}"
 timelock_reversing: >-
   {{ timelock_direction == 'reverse' or (timelock_direction == 'migrate' and timelock_has_turned | default(false)) }}

@@ -31,9 +31,10 @@
   run_once: true
 
 - name: Say what was proved
-  ansible.builtin.debug:
-    msg: >-
-      {{ timelock_server_members | length }} servers answer, {{ timelock_server_seen.leader }} leads for all of them,
-      fresh timestamp {{ timelock_server_proved.fresh }} of the namespace {{ timelock_server_proof_namespace }},
-      {{ timelock_server_plan.highest }} before this run.
+  atlasdb.timelock.say:
+    lines:
+      - >-
+        {{ timelock_server_members | length }} servers answer, {{ timelock_server_seen.leader }} leads for all of them,
+        fresh timestamp {{ timelock_server_proved.fresh }} of the namespace {{ timelock_server_proof_namespace }},
+        {{ timelock_server_plan.highest }} before this run.
   run_once: true

@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Say why
-  ansible.builtin.debug:
-    msg: "{{ timelock_server_outdated.reasons }}"
+  atlasdb.timelock.say:
+    lines: "{{ timelock_server_outdated.reasons }}"
 
 - name: See that no other run has taken over the lock
   ansible.builtin.include_tasks: lock.yml

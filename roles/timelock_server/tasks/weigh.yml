@@ -34,8 +34,8 @@
   run_once: true
 
 - name: Say what would be done
-  ansible.builtin.debug:
-    msg: >-
+  atlasdb.timelock.say:
+    lines: >-
       {{ timelock_server_weighed.lines
          + (['TLS by a private authority that was made for a lab, in ' ~ timelock_server_lab_ca_directory]
             if timelock_server_is_lab else [])

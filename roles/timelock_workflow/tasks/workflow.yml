@@ -23,8 +23,8 @@
       jobs_at_once: "{{ timelock_workflow_jobs_at_once }}"
 
 - name: Show the workflow
-  ansible.builtin.debug:
-    msg: "{{ timelock_workflow_wanted.lines }}"
+  atlasdb.timelock.say:
+    lines: "{{ timelock_workflow_wanted.lines }}"
 
 # An unlinked workflow node would start at once, without approval. A workflow's variable overrides a node's, so every
 # job refuses until the last task removes this variable.
