@@ -97,7 +97,7 @@ class ActionModule(Rendering, NodeAction):
         return bool(moves and look["probe"]["process"]["pids"])
 
     def act(self, params: dict, task_vars: dict) -> dict:
-        target = {key: params[key] for key in (*TARGET, "library_paths")}
+        target = {key: params[key] for key in (*TARGET, "library_paths", "log_path")}
         target["required_files"] = _absolute_files(params["timelock"])
 
         def look_at_node(question: dict | None) -> dict:
@@ -107,10 +107,14 @@ class ActionModule(Rendering, NodeAction):
         if went_wrong(probe):
             return probe
         leaving = params["reverse"] or params["rename_to"]
-        rendering = {} if leaving else self.rendering(params, task_vars)
+        rendering, unrendered = {}, []
+        try:
+            rendering = {} if leaving else self.rendering(params, task_vars)
+        except Refusal as refusal:  # The status still says how the node is.
+            unrendered = [{"code": refusal.code, "found": refusal.found, "do": refusal.do}]
         rendered = rendering.get("text")
         look = describe(probe, {key: params[key] for key in (*CONFIG, "reverse", "rename_to")}, rendered)
-        look["content"]["rendering"] = rendering
+        look["content"]["rendering"], look["problems"] = rendering, [*unrendered, *look["problems"]]
         login = None if leaving else params["new_login"]
         return {
             "changed": False,

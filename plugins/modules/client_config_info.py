@@ -17,6 +17,10 @@ description:
   - Writes nothing. The node runs M(atlasdb.timelock.node_info). Reading and computing happen on the controller.
   - Does not fail if something is wrong with a file. See RV(problems).
 options:
+  log_path:
+    description: As O(atlasdb.timelock.node_info#module:log_path).
+    type: path
+    version_added: 0.4.0
   library_paths:
     description:
       - Folders with the service's libraries, from whose names the version of AtlasDB is read.

@@ -48,5 +48,6 @@ ARGUMENT_SPEC = {
     "reach": {"type": "bool", "default": False},
     "looked": {"type": "dict"},
     "reach_unchecked": {"type": "str"},
+    "log_path": {"type": "path"},
     "library_paths": {"type": "list", "elements": "path", "default": []},
 }

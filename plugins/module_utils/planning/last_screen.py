@@ -73,7 +73,8 @@ class Failed(NamedTuple):
 def lines_of(failed: Failed, to_type: ToType) -> list[str]:
     """The lines on one service. A command has a line of its own, so that it can be copied."""
     lines = [failed.headline, *(f"  {line}" for line in failed.details)]
-    for purpose, do in failed.instructions:
+    # A service that only waits for another one has no command of its own.
+    for purpose, do in failed.instructions if failed.urgency else ():
         when, command = to_type(do, purpose)
         lines += [f"  {when}", f"    {command}"]
     return [printable(line) for line in lines]

@@ -20,6 +20,9 @@ from .session_visibility import blind, sessions_seen
 DOWN = "node-unhealthy-before"
 """The code for a node that was not seen to serve."""
 
+_OF_A_MIGRATION = {REVERSE: ("config-template", "config-tls-missing"), RENAME: ("config-template",)}
+"""The problems with a node's new file for TimeLock that do not matter to another procedure."""
+
 
 def not_ready(service: Service, course: Course, sound: bool) -> list:
     """Refusals for nodes that cannot take part.
@@ -33,7 +36,8 @@ def not_ready(service: Service, course: Course, sound: bool) -> list:
             continue
         objected = _objected(node, course)
         # Why a file is not on the host says more than that it is not.
-        problems = [one for one in node.look["problems"] if not (objected and one["code"] == "config-missing")]
+        beside_the_point = ("config-missing",) * bool(objected) + _OF_A_MIGRATION.get(service.request.direction, ())
+        problems = [one for one in node.look["problems"] if one["code"] not in beside_the_point]
         found += [Refusal(one["code"], f"{node.name}: {one['found']}", one.get("do")) for one in problems] + objected
         if node.config:
             found += [] if objected else _unseen(service, node, course, sound)

@@ -19,6 +19,7 @@
     kvs_overrides: "{{ atlasdb_kvs_overrides }}"
     harmless_keys: "{{ atlasdb_config_harmless_keys }}"
     library_paths: "{{ atlasdb_library_paths }}"
+    log_path: "{{ atlasdb_log_path or omit }}"
     service_name: "{{ atlasdb_service_name }}"
     service: "{{ atlasdb_service }}"
     timelock: "{{ atlasdb_timelock_block }}"

@@ -3,15 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Look at the hosts of stores that do not tell who is connected
-  ansible.builtin.import_tasks: look_at_store_hosts.yml
-  vars:
-    timelock_store_look:
-      hosts: "{{ (groups['cassandra_nodes'] | default([]) + groups['postgres_poolers'] | default([])) | unique }}"
-      ports: []
-      addresses: []
-      known: []
-    timelock_store_wait: 0
-  run_once: true
+  ansible.builtin.import_tasks: look_at_all_store_hosts.yml
 
 - name: Plan, or end the run
   block:
