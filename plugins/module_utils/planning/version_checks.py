@@ -39,6 +39,8 @@ _NEEDS = (
     # /tl/multi/ul
     _Need((0, 737, 0), (0, 677, 0), _FIRST_SAFE_PACKAGE, sure=False),
     _Need((0, 754, 0), (0, 677, 0), (0, 1295, 0), sure=False),
+    # It asks for this package. No newer tag is known to be needed.
+    _Need((0, 1140, 0), (0, 677, 0), (0, 1606, 0), sure=False),
 )
 
 _NUMBERING = f"A bare version is a tag of AtlasDB; one of Palantir's own packages is written {PACKAGED}0.N.0"

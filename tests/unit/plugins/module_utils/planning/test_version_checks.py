@@ -45,6 +45,10 @@ def test_a_timelock_that_is_too_old_for_the_client_is_refused_with_a_version_tha
         ("0.905.0", "0.905.0", None),
         ("0.905.0", "0.667.0", "may use calls"),
         ("0.754.0", "palantir-0.1161.0", "may use calls"),
+        ("0.1139.0", "palantir-0.1295.0", None),
+        ("0.1140.0", "palantir-0.1605.0", "Upgrade that to palantir-0.1606.0 or later"),
+        ("0.1175.0", "palantir-0.1606.0", None),
+        ("0.1175.0", "0.1175.0", None),
         ("0.300.0", "palantir-0.700.0", "not checked: "),
     ],
 )
