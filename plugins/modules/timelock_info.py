@@ -148,6 +148,10 @@ nodes:
       description: Why the server is unreachable, as text. Null if it is reachable.
       type: str
       sample: did not answer in time
+    do:
+      description: What to do about RV(nodes[].error), in a sentence. Null if the server is reachable.
+      type: str
+      version_added: 0.4.0
 leader:
   description:
     - The URL of the leader. With O(fresh_timestamp), the server that answered for the namespace with a quorum.

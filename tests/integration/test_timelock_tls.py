@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import remedies
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.client import TimeLock
 from cryptography import x509
 
@@ -19,10 +20,11 @@ __all__ = ["authority", "serve"]
 PASSPHRASE = b"hunter2"
 
 
-def refusal(url, **options):
+def refusal(url, do=None, **options):
     with pytest.raises(Refusal) as refused:
         TimeLock([url], deadline=2.0, **options).namespaces()
     assert refused.value.code == "timelock-tls"
+    assert do in (None, refused.value.do)
     return refused.value.found
 
 
@@ -31,7 +33,7 @@ def test_the_authority_of_ca_path_is_trusted(authority, serve):
 
 
 def test_without_ca_path_a_private_authority_is_not_trusted(authority, serve):
-    assert "issuer certificate" in refusal(serve(authority.issue("server")))
+    assert "issuer certificate" in refusal(serve(authority.issue("server")), remedies.OTHER_AUTHORITY)
 
 
 def test_bundles_of_the_environment_are_not_used(authority, serve, monkeypatch):
@@ -41,12 +43,13 @@ def test_bundles_of_the_environment_are_not_used(authority, serve, monkeypatch):
 
 
 def test_an_expired_certificate_is_refused(authority, serve):
-    assert "expired" in refusal(serve(authority.issue("server", lifetime=-DAY)), ca_path=authority.path)
+    url = serve(authority.issue("server", lifetime=-DAY))
+    assert "expired" in refusal(url, remedies.OUT_OF_DATE, ca_path=authority.path)
 
 
 def test_a_certificate_for_another_name_is_refused(authority, serve):
     url = serve(authority.issue("server", alternatives=[x509.DNSName("tl-1.example.com")]))
-    assert "127.0.0.1" in refusal(url, ca_path=authority.path)
+    assert "127.0.0.1" in refusal(url, remedies.OTHER_NAME, ca_path=authority.path)
 
 
 def test_a_certificate_of_another_authority_is_refused(authority, serve, tmp_path):
@@ -74,13 +77,13 @@ def test_a_certificate_and_its_key_may_be_one_file(authority, serve, tmp_path):
 
 
 def test_a_missing_client_certificate_is_told(authority, serve):
-    refusal(serve(authority.issue("server"), clients=authority), ca_path=authority.path)
+    refusal(serve(authority.issue("server"), clients=authority), remedies.WANTS_CERTIFICATE, ca_path=authority.path)
 
 
 def test_a_client_certificate_that_the_server_does_not_trust_is_told(authority, serve, tmp_path):
     certificate, key = Authority(tmp_path, "other").issue("client")
     url = serve(authority.issue("server"), clients=authority)
-    refusal(url, ca_path=authority.path, client_cert=certificate, client_key=key)
+    refusal(url, remedies.WANTS_CERTIFICATE, ca_path=authority.path, client_cert=certificate, client_key=key)
 
 
 def test_a_key_under_a_passphrase_is_refused_and_never_asked_for(authority, serve):

@@ -19,6 +19,7 @@ from ..refusal import Refusal
 from ..way import explained
 from . import transport
 from .namespace import require_namespace
+from .remedies import SLOW, code_of, is_late, remedy_of
 from .servers import Server, find_listed, majority, parse_servers
 from .transport import Deadline
 
@@ -34,12 +35,9 @@ _ELECTION_SECONDS = 10.0
 _SETTLE_SECONDS = 1.0
 """How long a server may go on pointing elsewhere after another has become leader."""
 _DIAGNOSIS_SECONDS = 2.0
-
-_CODES = {
-    transport.TLS: "timelock-tls",
-    transport.NOT_TIMELOCK: "timelock-not-timelock",
-    transport.SILENT: "timelock-unreachable",
-}
+_REQUEST_SECONDS = 5.0
+_REQUEST_SHARE = 1 / 6
+"""The part of the deadline that one request may take, if that is longer. So a longer deadline helps a slow server."""
 
 
 class TimeLock:
@@ -47,8 +45,9 @@ class TimeLock:
 
     ``servers`` are base URLs with their context path (https://HOST:PORT or https://HOST:PORT/CONTEXT);
     ``deadline`` are the seconds for everything asked of the object, repetitions and waiting for an election
-    included; ``request_timeout`` the seconds for one request. A server's redirect is never followed to a
-    server that is not listed. Proxies of the environment are ignored (see ``transport.Transport``).
+    included; ``request_timeout`` the seconds for one request, which by default grow with the deadline. A server's
+    redirect is never followed to a server that is not listed. Proxies of the environment are ignored (see
+    ``transport.Transport``).
 
     Asking for a namespace in any way creates it (TimeLock 0.905.0): ``ping``, ``fresh_timestamp`` and
     ``fast_forward`` do; ``nodes`` and ``namespaces`` do not.
@@ -67,12 +66,13 @@ class TimeLock:
         client_key: str | None = None,
         validate_certs: bool = True,
         deadline: float = 30.0,
-        request_timeout: float = 5.0,
+        request_timeout: float | None = None,
     ):
         self.servers = parse_servers(servers)
         self.quorum = majority(len(self.servers))
         encrypted = any(server.scheme == "https" for server in self.servers)
         context = transport.tls_context(ca_path, client_cert, client_key, validate_certs) if encrypted else None
+        request_timeout = request_timeout or max(_REQUEST_SECONDS, deadline * _REQUEST_SHARE)
         self._transport = transport.Transport(context, request_timeout)
         reserve = min(_DIAGNOSIS_SECONDS, deadline / 4)
         self._whole = Deadline(deadline)
@@ -96,7 +96,7 @@ class TimeLock:
         """What each server says of itself, in the order listed; creates nothing.
 
         Each has ``url``, ``reachable``, ``is_leader``, ``uuid`` and ``clock_ahead`` (None where unknown), and where it
-        did not answer as TimeLock ``code`` and ``error`` (else None). No server need lead: none does until a
+        did not answer as TimeLock ``code``, ``error`` and ``do`` (else None). No server need lead: none does until a
         namespace has been asked for since the cluster started. A server that has lost its quorum goes on
         calling itself leader. Where each namespace has a leader of its own, ``is_leader`` is None for all.
 
@@ -104,12 +104,8 @@ class TimeLock:
         ``timelock-many-leaders`` when several servers call themselves leader for longer than an election.
         """
         election = self._trying.cut(_ELECTION_SECONDS)
-        pauses = _pauses()
-        while True:
-            answers = self._ask_quorum(self._ask_who_leads)
-            leaders = [answer.server.url for answer in answers if answer.value]
-            if len(leaders) < 2 or not election.pause(next(pauses)):
-                break
+        answers = self._ask_quorum(self._ask_who_leads, lambda found: len(_leaders(found)) < 2 or not election.left())
+        leaders = _leaders(answers)
         nodes = self._describe(answers)
         _require_distinct(nodes)
         if len(leaders) > 1:
@@ -226,27 +222,33 @@ class TimeLock:
             for answer, listing in zip(answers, listings)
         ]
 
-    def _ask_quorum(self, ask: Callable[[Deadline], list[transport.Answer]]) -> list[transport.Answer]:
-        """All servers' answers from the first round in which a majority succeeds."""
+    def _ask_quorum(
+        self,
+        ask: Callable[[Deadline], list[transport.Answer]],
+        is_settled: Callable[[list[transport.Answer]], bool] = lambda _answers: True,
+    ) -> list[transport.Answer]:
+        """All servers' answers from the first settled round in which a majority succeeds, or from the last round."""
         answers = []
         for answers in self._rounds(lambda: ask(self._trying)):
-            if sum(answer.kind == transport.ANSWERED for answer in answers) >= self.quorum:
-                return answers
-            if _hopeless(answers):
+            if _hopeless(answers) or (_successes(answers) >= self.quorum and is_settled(answers)):
                 break
-        raise self._below_quorum(answers)
+        if _successes(answers) < self.quorum:
+            raise self._below_quorum(answers)
+        return answers
 
     def _rounds(self, ask):
         """Yield the answers of repeated calls of ``ask`` until the deadline.
 
-        A round that the deadline cut short says less than the one before, so it is yielded only if it has a success.
+        A round that the deadline cut short may say less than the one before. So it is yielded only if it has a success,
+        and no fewer than that one.
         """
-        yield ask()
+        answers = ask()
+        yield answers
         for pause in _pauses():
             if not self._trying.pause(pause):
                 return
-            answers = ask()
-            if self._trying.left() or any(answer.kind == transport.ANSWERED for answer in answers):
+            before, answers = answers, ask()
+            if self._trying.left() or _successes(answers) >= max(1, _successes(before)):
                 yield answers
 
     def _describe(self, answers: list[transport.Answer]) -> list[dict]:
@@ -263,8 +265,9 @@ class TimeLock:
                     "is_leader": answer.value,
                     "uuid": uuids[answer.server] if reachable else None,
                     "clock_ahead": answer.clock_ahead if reachable else None,
-                    "code": None if reachable else _CODES.get(answer.kind, "timelock-unreachable"),
+                    "code": None if reachable else code_of([answer]),
                     "error": None if reachable else answer.words,
+                    "do": None if reachable else remedy_of([answer], 1),
                 }
             )
         return nodes
@@ -326,11 +329,10 @@ class TimeLock:
                 )
 
     def _below_quorum(self, answers: list[transport.Answer]) -> Refusal:
-        kinds = {answer.kind for answer in answers}
-        code = next((_CODES[kind] for kind in _CODES if kind in kinds), "timelock-unreachable")
         found = f"No quorum of {self.quorum} of {len(self.servers)} servers answers: {_words(answers)}."
         silent = [answer.server for answer in answers if answer.kind == transport.SILENT]
-        return explained(Refusal(code, found), [(server.host, server.port) for server in silent])
+        refusal = Refusal(code_of(answers), found, remedy_of(answers, self.quorum))
+        return explained(refusal, [(server.host, server.port) for server in silent])
 
     def _no_answer(self, namespace: str, answers: list[transport.Answer]) -> Refusal:
         """The refusal that says why no server served ``namespace`` in time. Its diagnosis creates nothing."""
@@ -348,14 +350,15 @@ class TimeLock:
         pings = [answer for answer in self._ask_who_leads(self._whole) if answer.kind == transport.ANSWERED]
         if len(pings) < self.quorum:
             return self._below_quorum(answers)
-        leaders = [answer.server.url for answer in pings if answer.value]
+        leaders = _leaders(pings)
         if len(leaders) > 1:
             return Refusal("timelock-many-leaders", f"{found} {' and '.join(leaders)} call themselves leader.")
         may_lead = {answer.server for answer in pings if answer.value is not False}
         silenced = [answer.kind == transport.NOT_LEADING for answer in answers if answer.server in may_lead]
         if absent and silenced and all(silenced):
             return Refusal("timelock-client-limit", f"{found} The leader did not create the namespace.")
-        return Refusal("timelock-no-leader", f"{found} {' and '.join(leaders) or 'No server'} claims to lead.")
+        found = f"{found} {' and '.join(leaders) or 'No server'} claims to lead."
+        return Refusal("timelock-no-leader", found, SLOW if any(map(is_late, answers)) else None)
 
 
 def _require_distinct(nodes: list[dict]) -> None:
@@ -376,6 +379,15 @@ def _pauses():
     while True:
         yield pause
         pause = min(2 * pause, _LONGEST_PAUSE)
+
+
+def _successes(answers: list[transport.Answer]) -> int:
+    return sum(answer.kind == transport.ANSWERED for answer in answers)
+
+
+def _leaders(answers: list[transport.Answer]) -> list[str]:
+    """The URLs of the servers that say in ``answers`` that they lead."""
+    return [answer.server.url for answer in answers if answer.value]
 
 
 def _hopeless(answers: list[transport.Answer]) -> bool:

@@ -49,7 +49,7 @@ def look(timelock: TimeLock, fresh_of: str | None = None) -> dict:
     nodes = timelock.nodes()
     for node in nodes:
         if fresh_of is None and node["code"] in _STRICT:
-            raise Refusal(node["code"], f"{node['url']} {node['error']}.")
+            raise Refusal(node["code"], f"{node['url']} {node['error']}.", node["do"])
     namespaces = timelock.namespaces()
     number = None
     seen = {}

@@ -10,6 +10,7 @@ is followed, and nothing is sent twice.
 
 from __future__ import annotations
 
+import errno
 import socket
 import ssl
 import sys
@@ -31,6 +32,8 @@ except ImportError:
     HTTPAdapter = object  # type: ignore[assignment,misc]
 
 _CONNECT_SECONDS = 2.0
+_CONNECT_SHARE = 0.4
+"""The part of a request's time that connecting may take, if that is longer. A cold JVM is slow at its handshakes."""
 _LARGEST_BODY = 4 * 1024 * 1024
 
 
@@ -76,7 +79,8 @@ def exchange(
     def timeout() -> float:
         return max(seconds_left(), 0.001)
 
-    with _connect(server, context, min(_CONNECT_SECONDS, timeout())) as connected:
+    to_connect = max(min(_CONNECT_SECONDS, timeout()), _CONNECT_SHARE * timeout())
+    with _connect(server, context, to_connect) as connected:
         try:
             request = requests.Request(method, server.url + path, dict(headers)).prepare()
             with _Over(server, connected).send(request, stream=True, timeout=timeout()) as response:
@@ -98,7 +102,13 @@ def _connect(server: Server, context: ssl.SSLContext | None, seconds: float) -> 
 
     ``requests`` would add its own CAs to ``context``, and change it while other threads use it.
     """
-    connected = socket.create_connection(taken().end_of(server.host, server.port), seconds)
+    try:
+        connected = socket.create_connection(taken().end_of(server.host, server.port), seconds)
+    except socket.timeout:
+        if seconds < _CONNECT_SECONDS:
+            raise
+        # The kernel accepts connections for the slowest server, so they get lost on the way.
+        raise OSError(errno.EHOSTUNREACH, f"no connection within {seconds:.0f} s") from None
     if server.scheme != "https":
         return connected
     return (context or ssl.create_default_context()).wrap_socket(connected, server_hostname=server.host)

@@ -1,23 +1,73 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Scripted HTTP servers that answer as a TimeLock cluster does until a test tells them otherwise."""
+"""Scripted HTTP servers that answer as a TimeLock cluster does until a test tells them otherwise, and a clock.
+
+The clock is the tests' own. It moves only when the client sleeps or a script says that an answer takes time, so no
+test waits, and none depends on how fast the machine is.
+"""
 
 from __future__ import annotations
 
+import functools
 import json
 import socket
 import threading
-import time
 import uuid
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qs, urlsplit
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils import proofs
+from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import cluster as cluster_module
+from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import exchange, transport
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.client import TimeLock
 
 LOST = "lost"
 """In place of an answer: the connection is closed."""
+
+TAKES = "Takes-Seconds"
+"""A header of a scripted answer: how long it takes by the tests' clock."""
+
+_STUCK_SECONDS = 600.0
+"""The real timeout of the sockets, which only a broken test reaches."""
+
+
+class Clock:
+    """Stands in for the module ``time``. Requests that threads send side by side begin at the same moment."""
+
+    def __init__(self):
+        self._now = 0.0
+        self._ends = [0.0]
+
+    def monotonic(self):
+        if threading.current_thread() is threading.main_thread():
+            self._now = max(self._ends)
+        return self._now
+
+    time = monotonic
+
+    def sleep(self, seconds):
+        self._ends.append(self.monotonic() + seconds)
+
+    def exchange(self, server, context, method, path, headers, seconds_left):
+        """The real exchange, which takes as long as its script says."""
+        reply = exchange.exchange(server, context, method, path, headers, lambda: _STUCK_SECONDS)
+        takes, left = float(reply.headers.get(TAKES, 0)), seconds_left()
+        self.sleep(min(takes, left))
+        if takes >= left:
+            raise TimeoutError
+        return reply
+
+
+@pytest.fixture(autouse=True)
+def clock(monkeypatch):
+    made = Clock()
+    for module in (transport, cluster_module, proofs):
+        monkeypatch.setattr(module, "time", made)
+    monkeypatch.setattr(proofs, "_boot_clock", made.monotonic)
+    monkeypatch.setattr(transport, "exchange", made.exchange)
+    return made
 
 
 class ScriptedServer:
@@ -35,7 +85,7 @@ class ScriptedServer:
                 scripted.headers = self.headers
                 reply = answer(self.command, self.path)
                 if isinstance(reply, float):
-                    scripted.silence.wait(reply)
+                    reply = 504, {TAKES: reply}, ""
                 if not isinstance(reply, tuple):
                     self.close_connection = True
                     return
@@ -54,7 +104,6 @@ class ScriptedServer:
             def log_message(self, *args):
                 """Keep the test's output for the test."""
 
-        self.silence = threading.Event()
         self.http = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         self.http.daemon_threads = True
         self.port = self.http.server_address[1]
@@ -62,7 +111,6 @@ class ScriptedServer:
         self._thread.start()
 
     def stop(self):
-        self.silence.set()
         self.http.shutdown()
         self.http.server_close()
         self._thread.join()
@@ -86,6 +134,16 @@ class ScriptedCluster:
     def script_all(self, path, *answers):
         for index in range(len(self.servers)):
             self.script(index, path, *answers)
+
+    def slow_down(self, path, seconds):
+        """Make every server take ``seconds`` for its proper answer."""
+
+        def slowly(index, target):
+            status, headers, body = self.proper(index, target)
+            return status, {**headers, TAKES: seconds}, body
+
+        for index in range(len(self.servers)):
+            self.script(index, path, functools.partial(slowly, index))
 
     def asked(self, *parts):
         """The requests whose path has one of ``parts``, of all servers."""
@@ -167,8 +225,8 @@ def make_cluster():
 def client():
     """Makes clients that give up soon."""
 
-    def make(urls, deadline=1.6, request_timeout=5.0, **options):
-        return TimeLock(urls, deadline=deadline, request_timeout=request_timeout, **options)
+    def make(urls, deadline=1.6, **options):
+        return TimeLock(urls, deadline=deadline, **options)
 
     return make
 
@@ -182,7 +240,6 @@ def closed_url():
 
 
 @pytest.fixture
-def took():
-    """Seconds since the test began."""
-    began = time.monotonic()
-    return lambda: time.monotonic() - began
+def took(clock):
+    """Seconds since the test began, by the tests' clock."""
+    return clock.monotonic

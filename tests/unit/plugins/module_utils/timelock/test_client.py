@@ -9,6 +9,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import LARGEST_BOUND
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import client as client_module
+from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import remedies
 
 FRESH = "/timestamp/fresh-timestamp"
 FORWARD = "/timestamp-management/fast-forward"
@@ -276,6 +277,7 @@ def test_one_node_that_is_down_is_reported_beside_the_quorum(cluster, client, cl
         "clock_ahead": None,
         "code": "timelock-unreachable",
         "error": "gave no answer (Connection refused)",
+        "do": remedies.NOT_LISTENING,
     }
 
 
@@ -304,6 +306,18 @@ def test_two_that_call_themselves_leader_for_longer_than_an_election_are_refused
     assert refused.code == "timelock-many-leaders"
     assert cluster.urls[0] in refused.found
     assert cluster.urls[1] in refused.found
+
+
+@pytest.mark.parametrize("late", [(1,), (1, 2), (0, 1, 2)])
+def test_two_leaders_are_both_named_if_the_deadline_cuts_the_last_round_short(cluster, client, late):
+    cluster.script(1, "/leader/ping", TRUE)
+    for index in late:
+        cluster.script(index, "/leader/ping", TRUE if index < 2 else number("false"), 30.0)
+    refused = refusal(client(cluster.urls, deadline=3.0).nodes)
+    assert (refused.code, refused.found) == (
+        "timelock-many-leaders",
+        f"{cluster.urls[0]} and {cluster.urls[1]} call themselves leader.",
+    )
 
 
 def test_two_leaders_during_an_election_are_waited_out(cluster, client):

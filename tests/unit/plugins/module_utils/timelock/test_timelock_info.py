@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import functools
-import time
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operation import attempt
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timelock_info import timelock_info
@@ -53,11 +52,11 @@ def taken(cluster, **more):
     return attempt(timelock_info, options(cluster, namespace="orders", fresh_timestamp=True, **more), False)
 
 
-def test_a_namespace_of_which_only_we_took_timestamps_was_quiet_for_as_long_as_was_asked(cluster):
-    earlier, began = taken(cluster), time.monotonic()
+def test_a_namespace_of_which_only_we_took_timestamps_was_quiet_for_as_long_as_was_asked(cluster, took):
+    earlier = taken(cluster)
     later = taken(cluster, quiet_since=earlier)
     assert later["fresh_timestamp"] == earlier["fresh_timestamp"] + 1
-    assert time.monotonic() - began >= 0.15
+    assert took() == 0.2
 
 
 def test_a_namespace_may_be_looked_at_for_longer_than_an_answer_is_waited_for(cluster):
@@ -65,21 +64,19 @@ def test_a_namespace_may_be_looked_at_for_longer_than_an_answer_is_waited_for(cl
     assert "failed" not in taken(cluster, quiet_since=earlier, quiet_seconds=1.5, timeout=1.0)
 
 
-def test_a_look_that_was_asked_for_late_waits_no_longer(cluster):
+def test_a_look_that_was_asked_for_late_waits_no_longer(cluster, took):
     earlier = taken(cluster)
     earlier["quiet_from"]["boot"] -= 600
-    began = time.monotonic()
     assert "failed" not in taken(cluster, quiet_since=earlier, quiet_seconds=600.0)
-    assert time.monotonic() - began < 60
+    assert took() == 0
 
 
-def test_a_look_in_between_is_counted_as_ours_and_does_not_make_the_waiting_longer(cluster):
+def test_a_look_in_between_is_counted_as_ours_and_does_not_make_the_waiting_longer(cluster, took):
     earlier = taken(cluster)
     earlier["quiet_from"]["boot"] -= 600
     between = taken(cluster, quiet_since=earlier, quiet_seconds=0.0)
-    began = time.monotonic()
     assert "failed" not in taken(cluster, quiet_since=between, quiet_seconds=600.0)
-    assert time.monotonic() - began < 60
+    assert took() == 0
     taken(cluster)
     assert taken(cluster, quiet_since=between)["code"] == "timelock-not-quiet"
 
@@ -95,12 +92,11 @@ def test_a_namespace_that_moved_or_whose_leader_changed_was_not_quiet(cluster):
     assert found.startswith(f"TimeLock's leader changed from {cluster.urls[1]} to {cluster.urls[0]}")
 
 
-def test_a_namespace_moves_when_somebody_else_takes_a_timestamp_and_not_by_our_own(cluster):
+def test_a_namespace_moves_when_somebody_else_takes_a_timestamp_and_not_by_our_own(cluster, took):
     earlier = taken(cluster)
-    began = time.monotonic()
     still = taken(cluster, moved_since=earlier, moved_seconds=2.0)
     assert still["moved"] is False
-    assert still["fresh_timestamp"] >= earlier["fresh_timestamp"] + 3 and time.monotonic() - began < 60
+    assert still["fresh_timestamp"] >= earlier["fresh_timestamp"] + 3 and took() <= 2.0
     earlier = taken(cluster)
     cluster.highest["orders"] += 1
     assert taken(cluster, moved_since=earlier, moved_seconds=600.0)["moved"] is True

@@ -12,12 +12,12 @@ import ssl
 import subprocess
 import sys
 import threading
-import time
 
 import pytest
 import requests
+import urllib3
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import transport
+from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import exchange, transport
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.servers import parse_server
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.transport import Deadline
 
@@ -41,7 +41,7 @@ def answer_to(make_cluster):
 
 @pytest.fixture
 def raw_server():
-    """Serves the pieces given to every connection, with ``pause`` seconds before each but the first, and closes it."""
+    """Serves the pieces given to every connection, and closes it; with ``stays``, only after the client has."""
     listening = socket.create_server(("127.0.0.1", 0))
     script = {}
 
@@ -55,14 +55,15 @@ def raw_server():
                 connection.recv(65536)
                 for piece in script["pieces"]:
                     connection.sendall(piece)
-                    time.sleep(script["pause"])
+                if script["stays"]:
+                    connection.recv(1)
 
     threading.Thread(target=serve, daemon=True).start()
 
-    def ask(*pieces, pause=0.0, seconds=10.0):
-        script.update(pieces=pieces, pause=pause)
+    def ask(*pieces, stays=False, seconds=10.0):
+        script.update(pieces=pieces, stays=stays)
         server = parse_server(f"http://127.0.0.1:{listening.getsockname()[1]}")
-        return transport.Transport(None, seconds).ask(server, FRESH, Deadline(20.0))
+        return transport.Transport(None, seconds).ask(server, FRESH, Deadline(600.0))
 
     yield ask
     listening.shutdown(socket.SHUT_RDWR)
@@ -144,9 +145,9 @@ def test_a_308_that_timelock_would_not_send_is_not_followed(answer_to, headers):
     assert "hunter2" not in answer.words
 
 
-def test_a_server_that_stays_silent_is_left_in_time(answer_to, took):
-    assert answer_to(30.0, seconds=0.3).words == "did not answer in time"
-    assert took() < 2.0
+def test_a_server_that_stays_silent_is_left_in_time(raw_server, monkeypatch):
+    monkeypatch.setattr(transport, "exchange", exchange.exchange)
+    assert raw_server(stays=True, seconds=0.05).words == "did not answer in time"
 
 
 def test_no_request_is_sent_after_the_deadline(answer_to):
@@ -156,10 +157,19 @@ def test_no_request_is_sent_after_the_deadline(answer_to):
     assert answer_to.cluster.asked("") == []
 
 
-def test_a_body_that_drips_is_left_in_time(raw_server, took):
-    answer = raw_server(b"HTTP/1.1 200 OK\r\nContent-Length: 1000\r\n\r\n", *[b"1"] * 100, pause=0.05, seconds=0.3)
-    assert answer.words == "did not answer in time"
-    assert took() < 2.0
+def test_a_body_that_drips_is_left_in_time(raw_server, clock, took, monkeypatch):
+    """Each byte takes 100 s. With the timeout of one read for each, the client would wait for the third."""
+    read = urllib3.HTTPResponse.read1
+
+    def drip(response, _most):
+        found = read(response, 1)
+        clock.sleep(100.0)
+        return found
+
+    monkeypatch.setattr(urllib3.HTTPResponse, "read1", drip)
+    monkeypatch.setattr(transport, "exchange", exchange.exchange)
+    answer = raw_server(b"HTTP/1.1 200 OK\r\nContent-Length: 1000\r\n\r\n11", stays=True, seconds=150.0)
+    assert (answer.words, took()) == ("did not answer in time", 200.0)
 
 
 def test_a_body_without_end_is_not_read_to_its_end(raw_server):
