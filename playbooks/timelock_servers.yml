@@ -73,6 +73,15 @@
             timelock_server_lock_state: released
           when: timelock_step == 'prove' or ansible_play_hosts | length < ansible_play_hosts_all | length
 
+        - name: Say what a bootstrap that fails has left
+          ansible.builtin.include_role:
+            name: atlasdb.timelock.timelock_server
+            tasks_from: unfinished.yml
+          when:
+            - timelock_step in ['start', 'take_over']
+            - ansible_play_hosts | length < ansible_play_hosts_all | length
+            - hostvars['localhost'].timelock_server_planned.bootstrapping
+
 - name: &start (4/6) Start what is needed for a quorum
   hosts: timelock_servers
   gather_facts: false

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from ansible.utils.display import Display
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timelock_server_plan import (
     ARGUMENT_SPEC,
     timelock_server_plan,
@@ -24,4 +25,7 @@ class ActionModule(OperationAction):
     def perform(self, task_vars: dict) -> dict:
         """The plan, or a refusal if an internal variable is set."""
         internal = refuse_internal(self._loader)
-        return internal.result() if internal else super().perform(task_vars)
+        result = internal.result() if internal else super().perform(task_vars)
+        for caution in result.get("cautions", []):
+            Display().warning(caution)
+        return result

@@ -14,7 +14,8 @@ DOCUMENTATION:
   positional: _input, member, is_new, keystore_password
   options:
     _input:
-      description: The cluster, as O(atlasdb.timelock.timelock_server_plan#module:cluster).
+      description: The cluster, as O(atlasdb.timelock.timelock_server_plan#module:cluster). Its key
+        C(admin_address), if any, is where the admin port listens.
       type: dict
       required: true
     member:

@@ -22,8 +22,9 @@ options:
       - V(increased) - checks that the fresh timestamp in O(cluster) is above O(before). Returns RV(fresh).
       - V(proved) - makes the check V(increased). Every server must also answer, and send clients to the same leader.
         Returns RV(fresh).
+      - V(bootstrapped) - checks in O(looks) that every server has been restarted as not new. Added in 0.4.0.
     type: str
-    choices: [package, may_stop, outdated, answers, increased, proved]
+    choices: [package, may_stop, outdated, answers, increased, proved, bootstrapped]
     required: true
   name:
     description: The name of a server.
@@ -44,6 +45,11 @@ options:
     description: A result of M(atlasdb.timelock.timelock_server_info).
     type: dict
     default: {}
+  looks:
+    description: For each server's name, a result of M(atlasdb.timelock.timelock_server_info), failed or not.
+    type: dict
+    default: {}
+    version_added: 0.4.0
   version:
     description: The version that is to run.
     type: str

@@ -38,6 +38,10 @@ options:
     description: The port that the server listens on.
     type: int
     required: true
+  admin_address:
+    description: The address that the admin port is to listen on. The module tries whether it can be bound.
+    type: str
+    version_added: 0.4.0
   java_home:
     description: Java's folder. By default the module tries C(JAVA_HOME), C(java) on the path, and the folders in
       C(/usr/lib/jvm).
@@ -108,6 +112,20 @@ changed_files:
   returned: success
   type: list
   elements: str
+configured_as_new:
+  description: Whether the configuration in O(root) has C(is-new-service) switched on.
+  returned: success
+  type: bool
+  version_added: 0.4.0
+admin:
+  description:
+    - C(address) is where the admin port is to listen. That is O(admin_address), else what the configuration has, else
+      V(127.0.0.1).
+    - C(is_left_open) is true if the address is the configuration's, and not loopback. C(problem) says why
+      O(admin_address) cannot be bound, or is null.
+  returned: success
+  type: dict
+  version_added: 0.4.0
 listening:
   description: Whether anything accepts connections at O(address) and O(port).
   returned: success
@@ -137,6 +155,7 @@ def main():
             "files": {"type": "list", "elements": "path", "default": []},
             "address": {"type": "str", "required": True},
             "port": {"type": "int", "required": True},
+            "admin_address": {"type": "str"},
             "java_home": {"type": "path"},
         },
         supports_check_mode=True,

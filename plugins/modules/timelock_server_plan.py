@@ -143,6 +143,11 @@ unfinished:
   description: Whether the cluster is being bootstrapped, and not all of its servers have started yet.
   returned: success
   type: bool
+bootstrapping:
+  description: Whether a server has yet to be restarted as not new, which is the last step of a bootstrap.
+  returned: success
+  type: bool
+  version_added: 0.4.0
 new:
   description: The names of the servers that start as new.
   returned: success
@@ -171,6 +176,12 @@ lines:
   returned: success
   type: list
   elements: str
+cautions:
+  description: What is allowed but unsafe, such as an open admin port. Each is shown as a warning too.
+  returned: success
+  type: list
+  elements: str
+  version_added: 0.4.0
 code:
   description: The refusal code.
   returned: when refused

@@ -85,6 +85,11 @@ def test_a_server_runs_as_its_own_user_may_open_many_files_and_is_stopped_gracef
     cluster.await_all()
 
 
+def test_the_admin_port_of_a_new_cluster_is_on_loopback(cluster):
+    assert [cluster.admin_listeners(name) for name in NAMES] == [{"0100007F"}] * 3
+    assert "admin port" not in cluster.runs[0].output
+
+
 def test_a_server_waits_for_the_volumes_of_its_data(cluster):
     shown = cluster.hosts["tl-1"].run("systemctl", "show", "--value", "--property=RequiresMountsFor", "timelock").stdout
     assert {"/opt/timelock/var/data/paxos", "/opt/timelock/var/data/sqlitePaxos"} <= set(shown.split())

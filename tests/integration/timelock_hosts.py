@@ -127,6 +127,11 @@ class Servers:
         (line,) = (line for line in text.splitlines() if line.startswith("Max open files"))
         return [int(word) for word in line.split()[3:5]]
 
+    def admin_listeners(self, name: str) -> set[str]:
+        """The IPv4 addresses at which the admin port listens there, as the kernel's table spells them."""
+        rows = [line.split() for line in self.hosts[name].run("cat", "/proc/net/tcp").stdout.splitlines()]
+        return {row[1].partition(":")[0] for row in rows if row[1].endswith(f":{8422:04X}") and row[3] == "0A"}
+
     def processes(self) -> dict[str, str]:
         return {name: self.process(name) for name in NAMES}
 

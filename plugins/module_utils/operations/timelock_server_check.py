@@ -12,13 +12,14 @@ ARGUMENT_SPEC = {
     "that": {
         "type": "str",
         "required": True,
-        "choices": ["package", "may_stop", "outdated", "answers", "increased", "proved"],
+        "choices": ["package", "may_stop", "outdated", "answers", "increased", "proved", "bootstrapped"],
     },
     "name": {"type": "str"},
     "url": {"type": "str"},
     "urls": {"type": "list", "elements": "str", "default": []},
     "cluster": {"type": "dict", "default": {}},
     "look": {"type": "dict", "default": {}},
+    "looks": {"type": "dict", "default": {}},
     "version": {"type": "str", "default": ""},
     "differs": {"type": "bool", "default": False},
     "package": {"type": "dict"},
@@ -36,6 +37,8 @@ def timelock_server_check(params: dict, check_mode: bool) -> dict:
         gates.answers(params["name"], params["url"], params["cluster"])
     elif that == "may_stop":
         gates.may_stop(params["name"], params["url"], params["urls"], params["cluster"])
+    elif that == "bootstrapped":
+        gates.bootstrapped(params["looks"])
     elif that == "outdated":
         result = {"reasons": gates.outdated(params["look"], params["version"], params["differs"])}
     elif that == "increased":

@@ -10,6 +10,7 @@ import posixpath
 import re
 
 from ..refusal import Refusal
+from .admin_port import EVERYWHERE
 from .versions import CLUSTER_IN_RUNTIME, SQLITE_COUNTS, installable
 
 SMALLEST_CLUSTER = 3
@@ -32,7 +33,7 @@ def configuration(cluster: dict, member: str, is_new: bool, keystore_password: s
     """What the file of ``member`` (HOST:PORT) says.
 
     ``cluster`` has ``version``, ``members`` (each HOST:PORT), ``data_directory``, ``sqlite_directory``,
-    ``temporary_directory`` (Java's; may be missing), ``admin_port``,
+    ``temporary_directory`` (Java's; may be missing), ``admin_port``, ``admin_address`` (all if missing),
     ``dangerous_topology``, ``tls`` (``keystore``, ``keystore_type``, ``truststore``, ``truststore_type``; empty for
     none), and ``settings``, the operator's own. Raises Refusal ``server-config-invalid``, ``server-tls-missing`` and
     ``timelock-too-old``.
@@ -81,10 +82,10 @@ def _http(cluster: dict, member: str, password: str) -> dict:
             keyStorePassword=password,
             validateCerts=False,
         )
-    return {
-        "applicationConnectors": [connector],
-        "adminConnectors": [{"type": "http", "port": cluster["admin_port"]}],
-    }
+    admin = {"type": "http", "port": cluster["admin_port"]}
+    if cluster.get("admin_address", EVERYWHERE) != EVERYWHERE:
+        admin["bindHost"] = cluster["admin_address"]
+    return {"applicationConnectors": [connector], "adminConnectors": [admin]}
 
 
 def _port(member: str) -> int:

@@ -7,8 +7,16 @@
 from __future__ import annotations
 
 from ..refusal import CODES, Refusal
+from ..timelock import remedies
 from ..timelock.servers import majority
+from .look import PRESENT
 from .record import SERVING
+
+_START_TIMEOUT = "timelock_server_start_timeout"
+_DOES_NOT_LISTEN = (
+    "Look at the logs of the servers that do not listen: journalctl for their unit, and var/log in their root. If they"
+    f" were still starting, raise {_START_TIMEOUT}. Then run the playbook again."
+)
 
 
 def may_stop(name: str, url: str, urls: list[str], cluster: dict) -> None:
@@ -34,7 +42,7 @@ def answers(name: str, url: str, cluster: dict) -> None:
     _require_success(cluster, f"{name} was started")
     node = next(node for node in cluster["nodes"] if node["url"] == url)
     if not node["reachable"]:
-        raise Refusal("server-not-serving", f"{name} was started, and {url} {node['error']}.")
+        raise Refusal("server-not-serving", f"{name} was started, and {url} {node['error']}.", _remedy(node))
 
 
 def package(found: dict, checksum: str, version: str) -> None:
@@ -98,8 +106,38 @@ def proved(before: str, cluster: dict) -> str:
     return fresh
 
 
+def bootstrapped(looks: dict[str, dict]) -> None:
+    """Refuse, with the state of each server, unless all have been restarted as not new.
+
+    ``looks`` has a result of timelock_server_info, failed or not, for each server's name.
+    """
+    if all((look.get("record") or {}).get("state") == SERVING for look in looks.values()):
+        return
+    states = "; ".join(f"{name} {_left_with(look)}" for name, look in looks.items())
+    found = f"The bootstrap of the cluster is not finished: {states}."
+    if any(look.get("configured_as_new") and look["paxos"] == PRESENT for look in looks.values()):
+        found += " A server with data and is-new-service: true does not come back by itself after a crash or a boot."
+    raise Refusal("server-bootstrap-unfinished", found)
+
+
+def _left_with(look: dict) -> str:
+    if "listening" not in look:
+        return "could not be looked at"
+    data = "data" if look["paxos"] == PRESENT else "no data"
+    as_new = " and is-new-service: true" if look["configured_as_new"] else ""
+    return f"is {'up' if look['listening'] else 'down'}, with {data}{as_new}"
+
+
+def _remedy(failure: dict) -> str | None:
+    """The client's remedy for ``failure``, as it holds for servers that this role starts and waits for."""
+    do = failure.get("do")
+    if do == remedies.NOT_LISTENING:
+        return _DOES_NOT_LISTEN
+    return do and do.replace(remedies.TIMEOUT, _START_TIMEOUT)
+
+
 def _require_success(cluster: dict, words: str) -> None:
     if "nodes" not in cluster:
         if cluster.get("code") in CODES:
-            raise Refusal(cluster["code"], f"{words}: {cluster['found']}", cluster["do"])
+            raise Refusal(cluster["code"], f"{words}: {cluster['found']}", _remedy(cluster))
         raise Refusal("server-quorum", f"{words}: {cluster.get('msg', 'no reason given')}.")

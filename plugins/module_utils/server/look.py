@@ -13,6 +13,7 @@ import socket
 from ..node.program import ask
 from . import lock
 from . import record as kept
+from .admin_port import admin_port
 
 ABSENT, EMPTY, PRESENT = "absent", "empty", "present"
 """The states of a directory."""
@@ -21,6 +22,7 @@ COMPLETE = ".complete"
 """The marker file in the folder of a fully unpacked version. It holds the package's hash."""
 
 _JAVA_SECONDS = 60.0
+_AS_NEW = re.compile(r"^ +is-new-service: true$", re.MULTILINE)
 
 
 def look(params: dict) -> dict:
@@ -28,6 +30,7 @@ def look(params: dict) -> dict:
     root = params["root"]
     record, locked = kept.read(root), lock.read(root)
     looked = [params["java_home"]] if params["java_home"] else _usual_homes()
+    configuration = _configuration(root)
     return {
         "version": _current(root),
         "versions": _installed(root),
@@ -38,10 +41,21 @@ def look(params: dict) -> dict:
         "sqlite": _contents(params["sqlite_directory"]),
         "sqlite_directory": params["sqlite_directory"],
         "changed_files": kept.changed(record, params["files"]),
+        "configured_as_new": bool(_AS_NEW.search(configuration)),
+        "admin": admin_port(configuration, params["admin_address"])._asdict(),
         "listening": _listens(params["address"], params["port"]),
         "java": next(filter(None, map(_java, looked)), None),
         "java_looked": looked,
     }
+
+
+def _configuration(root: str) -> str:
+    """The text of the server's configuration, which holds a password; empty if there is none."""
+    try:
+        with open(os.path.join(root, "var/conf/timelock.yml"), encoding="utf-8", errors="replace") as file:
+            return file.read()
+    except FileNotFoundError:
+        return ""
 
 
 def _current(root: str) -> str | None:

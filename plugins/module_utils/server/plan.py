@@ -10,8 +10,10 @@ import re
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.inventory import unusable_host_names
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.server.admin_port import LOOPBACK
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server.configuration import configuration
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server.founding import founding
+from ansible_collections.atlasdb.timelock.plugins.module_utils.server.record import SERVING
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server.versions import (
     change,
     require_trusted,
@@ -99,6 +101,7 @@ def plan(
             raise Refusal("server-java-missing", f"{node['name']} has no Java in {', '.join(node['java_looked'])}.")
         require_java_home(node["name"], node["java"]["home"])
         _require_package(node, cluster["version"], package)
+        _require_admin_address(node)
     changes = {node["name"]: change(_version(node), cluster["version"]) for node in nodes}
     up = [node["name"] for node in nodes if node["listening"]]
     down = [node["name"] for node in nodes if not node["listening"]]
@@ -109,6 +112,7 @@ def plan(
     return {
         "cluster": found["cluster"],
         "unfinished": found["unfinished"],
+        "bootstrapping": any((node["record"] or {}).get("state") != SERVING for node in nodes),
         "new": found["new"],
         "start_first": first,
         # A server that is down is brought back before another is taken down.
@@ -116,7 +120,31 @@ def plan(
         "changes": changes,
         "highest": str(highest),
         "lines": [_line(node, found["new"], changes[node["name"]], cluster["version"]) for node in nodes],
+        "cautions": _open_admin_ports(nodes, cluster["admin_port"]),
     }
+
+
+def _require_admin_address(node: dict) -> None:
+    admin = node.get("admin") or {}
+    if admin.get("problem"):
+        raise Refusal(
+            "server-config-invalid",
+            f"The admin port of {node['name']} cannot listen on {admin['address']!r}: {admin['problem']}.",
+            "Set timelock_server_admin_address to an address of that server, without a port.",
+        )
+
+
+def _open_admin_ports(nodes: list[dict], port: int) -> list[str]:
+    """A warning if servers keep an admin port that others can reach, and that the inventory does not ask for."""
+    kept = [node for node in nodes if (node.get("admin") or {}).get("is_left_open")]
+    if not kept:
+        return []
+    where = ", ".join(f"{node['name']} ({node['admin']['address']})" for node in kept)
+    return [
+        f"The admin port {port} stays open to other hosts, without TLS or a login, on {where}. Set"
+        f" timelock_server_admin_address to {LOOPBACK} to close it by a rolling restart, or to the address that it has"
+        " to keep it without this warning."
+    ]
 
 
 def _require_silent(new: list[dict]) -> None:

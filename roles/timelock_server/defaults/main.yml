@@ -10,6 +10,7 @@ timelock_server_user: timelock
 timelock_server_java_home: ""
 timelock_server_jvm_options: []
 timelock_server_address: "{{ ansible_host | default(inventory_hostname) }}"
+timelock_server_admin_address: ""
 timelock_server_admin_port: 8422
 timelock_server_data_directory: "{{ timelock_server_root }}/var/data/paxos"
 timelock_server_sqlite_directory: "{{ timelock_server_root }}/var/data/sqlitePaxos"

@@ -12,8 +12,8 @@ argument_specs:
       - The playbook C(timelock_servers.yml) uses the role. Its entry points are V(look), V(weigh), V(install),
         V(start_first), V(take_over) and V(prove), in this order. V(lock) keeps other runs from the cluster meanwhile.
       - This role also reads C(timelock_port), C(timelock_ca_path), C(timelock_client_cert), C(timelock_client_key),
-        C(timelock_validate_certs) and C(timelock_take_over_run) of the role timelock, if they are set. It refuses a
-        C(timelock_context_path), because the servers that it sets up answer at their root.
+        C(timelock_validate_certs), C(timelock_timeout) and C(timelock_take_over_run) of the role timelock, if they are
+        set. It refuses a C(timelock_context_path), because the servers that it sets up answer at their root.
     author: the atlasdb.timelock authors
     options:
       timelock_server_version:
@@ -66,6 +66,14 @@ argument_specs:
           - The name or address by which the other servers and the clients reach the server. Its certificate must name
             it.
           - It cannot change later, since it identifies the member together with C(timelock_port).
+      timelock_server_admin_address:
+        type: str
+        default: ""
+        version_added: 0.4.0
+        description:
+          - The address on which the admin port listens; V(0.0.0.0) for all. That port has neither TLS nor a login.
+          - If empty, a new server gets V(127.0.0.1). A server that is configured keeps what it has, with a warning
+            unless that is loopback.
       timelock_server_admin_port:
         type: int
         default: 8422
@@ -154,7 +162,8 @@ argument_specs:
         type: int
         default: 300
         description:
-          - Seconds to wait until a server answers.
+          - Seconds to wait until a server answers, and for each later call of the cluster, with its elections. A call
+            gets C(timelock_timeout) if that is longer.
       timelock_server_stop_timeout:
         type: int
         default: 60

@@ -10,6 +10,7 @@
     files: "{{ timelock_server_files }}"
     address: "{{ timelock_server_host }}"
     port: "{{ timelock_server_port }}"
+    admin_address: "{{ timelock_server_admin_address | trim('[]') or omit }}"
     java_home: "{{ timelock_server_java_home or omit }}"
   register: timelock_server_look
 

@@ -2,6 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+- name: Note when the proof began
+  ansible.builtin.set_fact:
+    timelock_server_started: "{{ now(fmt='%s') | int }}"
+
 - name: Ask every server for one namespace
   atlasdb.timelock.timelock_info:
     servers: "{{ timelock_server_connection.servers }}"
@@ -9,6 +13,7 @@
     client_cert: "{{ timelock_server_connection.client_cert }}"
     client_key: "{{ timelock_server_connection.client_key }}"
     validate_certs: "{{ timelock_server_connection.validate_certs }}"
+    timeout: "{{ timelock_server_connection.timeout }}"
     namespace: "{{ timelock_server_proof_namespace }}"
     fresh_timestamp: true
   delegate_to: localhost
@@ -18,7 +23,8 @@
   until: >-
     timelock_server_seen.leader is defined
     and timelock_server_seen.nodes | map(attribute='leader_seen') | unique | list == [timelock_server_seen.leader]
-  retries: 5
+    or timelock_server_is_overdue
+  retries: "{{ (timelock_server_start_timeout | int / 2) | int }}"
   delay: 2
   failed_when: false
 

@@ -18,6 +18,7 @@
     client_cert: "{{ timelock_server_connection.client_cert }}"
     client_key: "{{ timelock_server_connection.client_key }}"
     validate_certs: "{{ timelock_server_connection.validate_certs }}"
+    timeout: "{{ timelock_server_connection.timeout }}"
     namespace: "{{ timelock_server_proof_namespace }}"
     fresh_timestamp: true
   delegate_to: localhost
@@ -74,6 +75,7 @@
     client_cert: "{{ timelock_server_connection.client_cert }}"
     client_key: "{{ timelock_server_connection.client_key }}"
     validate_certs: "{{ timelock_server_connection.validate_certs }}"
+    timeout: "{{ timelock_server_connection.timeout }}"
     namespace: "{{ timelock_server_proof_namespace }}"
     fresh_timestamp: true
   delegate_to: localhost

@@ -38,13 +38,14 @@
     client_cert: "{{ timelock_server_connection.client_cert }}"
     client_key: "{{ timelock_server_connection.client_key }}"
     validate_certs: "{{ timelock_server_connection.validate_certs }}"
+    timeout: "{{ timelock_server_connection.timeout }}"
   delegate_to: localhost
   become: false
   register: timelock_server_seen
   until: >-
     timelock_server_seen.nodes | default([]) | selectattr('url', 'eq', timelock_server_base_url)
     | selectattr('reachable') | list | length > 0
-    or now(fmt='%s') | int - timelock_server_started | int > timelock_server_start_timeout | int
+    or timelock_server_is_overdue
   retries: "{{ (timelock_server_start_timeout | int / 2) | int }}"
   delay: 2
   failed_when: false

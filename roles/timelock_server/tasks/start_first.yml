@@ -26,6 +26,18 @@
         src: "{{ timelock_server_home }}"
         state: link
 
+# A server that a failed bootstrap has left as new would refuse to start beside its own data.
+- name: Write that it is not new
+  ansible.builtin.replace:
+    path: "{{ timelock_server_config_file }}"
+    regexp: "^( +is-new-service:) true$"
+    replace: '\1 false'
+  no_log: true
+  when:
+    - not timelock_server_plan.unfinished
+    - inventory_hostname in timelock_server_plan.start_first
+    - timelock_server_looked.configured_as_new
+
 - name: Start it
   ansible.builtin.include_tasks: start.yml
   when: inventory_hostname in timelock_server_plan.start_first

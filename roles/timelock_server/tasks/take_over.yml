@@ -9,6 +9,7 @@
     client_cert: "{{ timelock_server_connection.client_cert }}"
     client_key: "{{ timelock_server_connection.client_key }}"
     validate_certs: "{{ timelock_server_connection.validate_certs }}"
+    timeout: "{{ timelock_server_connection.timeout }}"
   delegate_to: localhost
   become: false
   register: timelock_server_seen

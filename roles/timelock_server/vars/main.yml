@@ -31,6 +31,10 @@ timelock_server_connection:
   client_cert: "{{ timelock_client_cert | default('') or omit }}"
   client_key: "{{ timelock_client_key | default('') or omit }}"
   validate_certs: "{{ timelock_validate_certs | default(true) }}"
+  timeout: "{{ [timelock_server_start_timeout | float, timelock_timeout | default(30) | float] | max }}"
+# A wait ends with the look after which its pause of two seconds would pass the start timeout.
+timelock_server_is_overdue: >-
+  {{ now(fmt='%s') | int - timelock_server_started | int + 2 >= timelock_server_start_timeout | int }}
 timelock_server_home: "{{ timelock_server_root }}/versions/{{ timelock_server_version }}"
 timelock_server_package: "{{ timelock_server_root }}/packages/{{ timelock_server_version }}.tgz"
 timelock_server_temporary_directory: "{{ timelock_server_root }}/var/data/tmp"

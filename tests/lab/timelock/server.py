@@ -5,6 +5,7 @@
 
 It starts, and refuses to, as TimeLock of the package's version does. Its peers speak two ports above the application's.
 """
+
 from __future__ import annotations
 
 import asyncio
@@ -24,12 +25,16 @@ from lab.timelock.peers import Peer
 from lab.timelock.wire import LIMIT
 
 PEER = 2
+COLD = "/srv/timelock-cold"
+"""A file with the seconds for which the next start takes part in no election. That start empties it."""
 DATA_EXISTS = (
     "This timelock server has been configured as a new stack but the Paxos data directories already exist. Almost"
-    " surely this is because it has already been turned on at least once, and thus the configuration must change.")
+    " surely this is because it has already been turned on at least once, and thus the configuration must change."
+)
 DATA_MISSING = (
     "The timelock data directories do not appear to exist. If you are trying to move the nodes on your timelock cluster"
-    " or add new nodes, you have likely already made a mistake by this point.")
+    " or add new nodes, you have likely already made a mistake by this point."
+)
 
 
 class Refused(Exception):
@@ -45,8 +50,9 @@ class Settings:
         install, runtime = document["install"], document["runtime"]
         _require_known(install, {"paxos"} | ({"cluster"} if in_install else set()))
         _require_known(
-            runtime, {"paxos", "max-number-of-clients"}
-            | (set() if in_install else {"cluster-config-not-live-reloaded"}))
+            runtime,
+            {"paxos", "max-number-of-clients"} | (set() if in_install else {"cluster-config-not-live-reloaded"}),
+        )
         place = install["cluster"] if in_install else runtime["cluster-config-not-live-reloaded"]
         self.is_new = install["paxos"]["is-new-service"]
         self.leader_mode = install["paxos"].get("leader-mode", "SINGLE_LEADER")
@@ -115,18 +121,34 @@ async def serve(settings):
         if other != index:
             peers[other] = Peer(cluster_id, int(port) + PEER, host.strip("[]"), client_context)
     about = {
-        "id": cluster_id, "flavour": "dropwizard", "context_path": "", "max_clients": 500, "leader_timeout": 3.0,
-        "no_quorum_wait": 6.4, "leader_for_each": settings.leader_mode == "LEADER_PER_CLIENT",
-        "nodes": [{"url": f"{settings.connector['type']}://{uri}"} for uri in settings.uris]}
+        "id": cluster_id,
+        "flavour": "dropwizard",
+        "context_path": "",
+        "max_clients": 500,
+        "leader_timeout": 3.0,
+        "no_quorum_wait": 6.4,
+        "leader_for_each": settings.leader_mode == "LEADER_PER_CLIENT",
+        "nodes": [{"url": f"{settings.connector['type']}://{uri}"} for uri in settings.uris],
+    }
     node = Node(about, index, os.path.join(settings.sqlite, "sqliteData.db"), peers, "var/log/requests.jsonl")
-    for handler, port, tls in (
-            (node.serve_peer, settings.connector["port"] + PEER, server_context),
-            (node.serve_admin, settings.admin["port"], None),
-            (node.serve_application, settings.connector["port"], server_context)):
-        await asyncio.start_server(handler, None, port, ssl=tls, limit=LIMIT)
+    for handler, host, port, tls in (
+        (node.serve_peer, None, settings.connector["port"] + PEER, server_context),
+        (node.serve_admin, settings.admin.get("bindHost"), settings.admin["port"], None),
+        (node.serve_application, None, settings.connector["port"], server_context),
+    ):
+        await asyncio.start_server(handler, host, port, ssl=tls, limit=LIMIT)
     loop = asyncio.get_running_loop()
     loop.add_signal_handler(signal.SIGTERM, lambda: os._exit(143))
+    await asyncio.sleep(_cold_seconds())
     await node.election.run()
+
+
+def _cold_seconds():
+    file = Path(COLD)
+    seconds = float(file.read_text() or 0) if file.exists() else 0.0
+    if seconds:
+        file.write_text("")
+    return seconds
 
 
 def main():

@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.filter.fleet import server_configuration
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server import record
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server.look import look
 
@@ -24,6 +25,7 @@ def seen(root, files=(), **changes):
             "files": [str(path) for path in files],
             "address": "127.0.0.1",
             "port": 1,
+            "admin_address": None,
             "java_home": str(root / "java"),
             **changes,
         }
@@ -38,6 +40,41 @@ def test_an_empty_host_has_nothing(tmp_path):
 
 def test_nothing_listens_at_an_address_that_is_no_name(tmp_path):
     assert seen(tmp_path, address="tl-1..example")["listening"] is False
+
+
+def configure(root, is_new=False, **more):
+    """Write a configuration as the role does. Another connector has a ``bindHost`` of its own."""
+    cluster = {
+        "version": "0.1175.0", "members": ["a:1"], "data_directory": "/a", "sqlite_directory": "/b", "admin_port": 2,
+        "dangerous_topology": True, "tls": {}, "settings": {"server": {"other": {"bindHost": "127.0.0.9"}}}, **more,
+    }  # fmt: skip
+    (root / "var/conf").mkdir(parents=True)
+    (root / "var/conf/timelock.yml").write_text(server_configuration(cluster, "a:1", is_new, ""))
+
+
+@pytest.mark.parametrize("is_new", [True, False])
+def test_the_switch_for_new_servers_is_read_from_the_configuration(tmp_path, is_new):
+    configure(tmp_path, is_new)
+    assert seen(tmp_path)["configured_as_new"] is is_new
+
+
+def test_the_admin_port_of_a_new_server_is_on_loopback(tmp_path):
+    assert seen(tmp_path)["admin"] == {"address": "127.0.0.1", "is_left_open": False, "problem": None}
+
+
+@pytest.mark.parametrize(
+    ("address", "is_open"),
+    [("0.0.0.0", True), ("10.1.2.3", True), ("::", True), ("127.0.0.1", False), ("::1", False), ("localhost", False)],
+)
+def test_a_configured_server_keeps_its_admin_address_unless_another_is_named(tmp_path, address, is_open):
+    configure(tmp_path, admin_address=address)
+    assert seen(tmp_path)["admin"] == {"address": address, "is_left_open": is_open, "problem": None}
+    named = seen(tmp_path, admin_address="127.0.0.2")["admin"]
+    assert named == {"address": "127.0.0.2", "is_left_open": False, "problem": None}
+
+
+def test_an_admin_address_that_is_no_name_cannot_be_bound(tmp_path):
+    assert seen(tmp_path, admin_address="tl-1..example")["admin"]["problem"] == "it is no host name"
 
 
 def test_a_directory_with_folders_alone_is_empty(tmp_path):

@@ -12,6 +12,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server import gates
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server.plan import plan
+from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import remedies
 from ansible_collections.atlasdb.timelock.tests.unit.hostile import TEXTS
 from hypothesis import given
 from hypothesis import strategies as st
@@ -264,3 +265,31 @@ def test_a_package_is_the_one_that_was_named():
 def test_a_package_that_was_not_fetched_is_refused_with_the_reason():
     code, found = judged(gates.package, {"error": "Request failed: HTTP Error 404: Not Found"}, "", "")
     assert code == "server-package" and "HTTP Error 404" in found
+
+
+def test_an_admin_address_that_a_server_cannot_bind_is_refused_by_the_plan():
+    admin = {"address": "10.1.2.3", "is_left_open": False, "problem": "Cannot assign requested address"}
+    assert refused([node("tl-1"), node("tl-2", admin=admin), node("tl-3")]) == "server-config-invalid"
+
+
+def test_the_plan_warns_of_the_admin_ports_that_are_left_open():
+    admin = {"address": "0.0.0.0", "is_left_open": True, "problem": None}
+    (caution,) = made([node("tl-1"), node("tl-2", admin=admin), node("tl-3")])["cautions"]
+    assert "on tl-2 (0.0.0.0). Set timelock_server_admin_address to 127.0.0.1" in caution
+    assert made([node(name) for name in NAMES])["cautions"] == []
+
+
+@pytest.mark.parametrize("do", [remedies.SLOW, remedies.NOT_LISTENING])
+def test_a_wait_of_the_role_that_ends_names_the_role_s_timeout(do):
+    with pytest.raises(Refusal) as refusal:
+        gates.increased("1", {"code": "timelock-unreachable", "found": "No quorum.", "do": do})
+    assert "timelock_server_start_timeout" in refusal.value.do and "timelock_timeout" not in refusal.value.do
+
+
+def test_an_unfinished_bootstrap_is_told_with_what_each_server_has():
+    done = node("tl-1", configured_as_new=False)
+    gates.bootstrapped({"tl-1": done})
+    looks = {"tl-1": done, "tl-2": node("tl-2", "founded", configured_as_new=True), "tl-3": {"unreachable": True}}
+    code, found = judged(gates.bootstrapped, looks)
+    assert code == "server-bootstrap-unfinished"
+    assert "tl-1 is up, with data; tl-2 is up, with data and is-new-service: true; tl-3 could not be looked at" in found
