@@ -158,10 +158,11 @@ def test_no_request_is_sent_after_the_deadline(answer_to):
 
 
 def test_a_body_that_drips_is_left_in_time(raw_server, clock, took, monkeypatch):
-    """Each byte takes 100 s. With the timeout of one read for each, the client would wait for the third."""
+    """Each byte takes 100 s, and no read may wait for longer than the time that is left."""
     read = urllib3.HTTPResponse.read1
 
     def drip(response, _most):
+        assert response.connection.sock.gettimeout() == max(150.0 - took(), 0.001)
         found = read(response, 1)
         clock.sleep(100.0)
         return found
