@@ -217,7 +217,11 @@ CODES = {
     "timelock-unreachable": Code(
         "plan", "Check addresses, ports and http or https in the server list, and that a majority of the servers run."
     ),
-    "timelock-no-leader": Code("plan", "Look at the TimeLock servers' logs: they do not elect a leader."),
+    "timelock-no-leader": Code(
+        "plan",
+        "If the TimeLock servers have just started, raise timelock_timeout, and run the playbook again. Otherwise look"
+        " in their logs for why they elect no leader: each must reach the others.",
+    ),
     "timelock-many-leaders": Code(
         "plan",
         "Check that the list of TimeLock servers names one cluster. If it does, look at the servers' logs, and run"
@@ -415,6 +419,11 @@ CODES = {
     "server-quorum": Code("window", "Bring the other servers into service first, then run again."),
     "server-not-serving": Code(
         "after", "Look at that server's log and fix it, then run again: it goes on with that server."
+    ),
+    "server-bootstrap-unfinished": Code(
+        "after",
+        "Remove nothing from the servers, and migrate no service yet. Fix the failure above, and run the playbook"
+        " again: a second run finishes the bootstrap.",
     ),
     "rehearsal-needs-outage": Code(
         "plan",

@@ -62,6 +62,7 @@ class Answer:
     ``kind`` is one of the constants above, ``words`` says it for a reader, ``value`` is what was asked for
     (ANSWERED), ``target`` the server that it points to (REDIRECTED), ``status`` the HTTP status or None.
     ``clock_ahead`` are the seconds by which its clock is ahead of this machine's, if the answer has a date.
+    ``error`` is what ended a request that got no HTTP answer; None if the time ran out.
     """
 
     server: Server
@@ -71,6 +72,7 @@ class Answer:
     target: Server | None = None
     status: int | None = None
     clock_ahead: int | None = None
+    error: Exception | None = None
 
 
 def parse_long(text: str) -> int:
@@ -173,18 +175,18 @@ class Transport:
             return Answer(server, SILENT, "was not asked, for want of time")
         try:
             reply = self._exchange(server, request, limit)
-        except (ssl.SSLEOFError, ssl.SSLZeroReturnError):
-            return Answer(server, SILENT, "closed the connection")
+        except (ssl.SSLEOFError, ssl.SSLZeroReturnError) as error:
+            return Answer(server, SILENT, "closed the connection", error=error)
         except ssl.SSLError as error:
             reason = getattr(error, "verify_message", None) or error.reason or "handshake failed"
-            return Answer(server, TLS, f"refused or was refused by TLS ({reason})")
+            return Answer(server, TLS, f"refused or was refused by TLS ({reason})", error=error)
         except (OSError, http.client.IncompleteRead) as error:
             if isinstance(error, TimeoutError) or "timed out" in str(error):
                 return Answer(server, SILENT, "did not answer in time")
             reason = getattr(error, "strerror", None) or type(error).__name__
-            return Answer(server, SILENT, f"gave no answer ({reason})")
+            return Answer(server, SILENT, f"gave no answer ({reason})", error=error)
         except http.client.HTTPException as error:
-            return Answer(server, NOT_TIMELOCK, f"does not speak HTTP ({type(error).__name__})")
+            return Answer(server, NOT_TIMELOCK, f"does not speak HTTP ({type(error).__name__})", error=error)
         answer = _judge(server, request, reply.status, reply.headers, reply.body)
         return replace(answer, clock_ahead=_clock_ahead(reply.headers))
 

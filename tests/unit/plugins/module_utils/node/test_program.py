@@ -8,6 +8,7 @@ import os
 import pwd
 import signal
 import time
+from types import SimpleNamespace
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import program
@@ -65,11 +66,12 @@ def _state_and_parent(pid):
         return ["X", "0"]
 
 
-def test_a_program_that_does_not_answer_in_time_is_ended_with_what_it_began(tmp_path):
-    began = time.monotonic()
+def test_a_program_that_does_not_answer_in_time_is_ended_with_what_it_began(tmp_path, monkeypatch):
+    """The time is up once the program has said its first word."""
+    readings = iter([0.0, 0.0])
+    monkeypatch.setattr(program, "time", SimpleNamespace(monotonic=lambda: next(readings, 600.0)))
     with pytest.raises(TimeoutError):
-        shell(f"sleep 60 & echo $! >{tmp_path}/child; wait", 1)
-    assert time.monotonic() - began < 20
+        shell(f"sleep 60 & echo $! >{tmp_path}/child; echo begun; wait", 600)
     child = (tmp_path / "child").read_text().strip()
     deadline = time.monotonic() + 10
     while _state_and_parent(child)[0] not in "ZX":
