@@ -147,7 +147,8 @@ class _TimeLock:
 @pytest.fixture
 def world(request, monkeypatch, tmp_path):
     """In memory, unless the test's parameter says "real"."""
-    monkeypatch.setattr(coordinator, "time", SimpleNamespace(time=time.time, sleep=lambda _seconds: None))
+    no_waiting = SimpleNamespace(time=time.time, monotonic=time.monotonic, sleep=lambda _seconds: None)
+    monkeypatch.setattr(coordinator, "time", no_waiting)
     if getattr(request, "param", None) != "real":
         yield InMemory(monkeypatch)
         return
@@ -173,12 +174,12 @@ class Run:
             "turns": [NODES[:1], NODES[1:]], "rehearsal": "whole" if way == "rehearse" else None,
         }  # fmt: skip
         self.known = {
-            "service": "orders", "nodes": NODES, "first_nodes": NODES[:1], "run_id": f"to-{way}", "epoch": 0,
+            "service": "orders", "nodes": NODES, "run_id": f"to-{way}", "epoch": 0,
             "direction": direction, "playbook": f"{way}.yml", "timelock": world.timelock, "kvs": world.kvs,
             "namespace": new, "left_namespace": namespace, "max_proof_age": 3000.0, "margin": str(MARGIN),
             "view": {"kind": "store"}, "ignore_sessions": [], "other_clients": [], "down_since": time.time(),
             "all_are_down": True, "all_were_seen": True, "may_miss_clients": False, "quiet_wait": 0.0,
-            "window_limit": 0,
+            "window_limit": 0, "first_nodes": NODES if way == "reverse" else NODES[:1],
         }  # fmt: skip
 
     @property
@@ -226,7 +227,7 @@ class Run:
             proof = {**vars(self.guard), "seen_before": True, "taken": stamp_now()}
             return [{"seconds": 1, "proofs": [{**proof, "kind": one, "node": node} for one in kinds]} for node in nodes]
 
-        first, later = step.endswith("_first") or step == "migrated", step in ("report", "reverse_start_others")
+        first, later = step in ("restart_first", "migrated"), step == "report"
         started = results("serving", nodes=NODES[:1] if first else NODES[1:] if later else NODES)
         found = {name: results() for name in ("staged", "tried", "put_back")}
         found.update(stopped=results("hold", "process"), configured=results("configured"))

@@ -21,6 +21,7 @@ UNITS = "tests/unit/plugins/module_utils"
 PLAN = f"{UNITS}/planning"
 OWNERSHIP = f"{UNITS}/node/test_ownership.py"
 SWITCHING = f"{UNITS}/node/test_switching.py"
+NEXT = f"{PLAN}/test_next_command.py"
 STORE = "tests/integration/test_postgres_store.py"
 MODULES = "tests/integration/test_kvs_modules.py"
 EFFECTS = "tests/integration/test_bound_effects.py"
@@ -265,6 +266,25 @@ GUARDS = {
     "a_repair_of_the_backup_holds_every_node": Guard(
         "planning/migrate.py", "if misplaced or ", f"{PLAN}/test_manual_migration.py", "if ",
     ),
+    "a_node_that_is_down_was_seen_running": Guard("planning/node_checks.py", "node.was_seen and ", NEXT, ""),
+    "a_node_that_is_down_was_seen_at_the_store": Guard("planning/node_checks.py", " and node.name in seen", NEXT, ""),
+    "a_node_that_serves_shows_its_session_now": Guard(
+        "planning/session_visibility.py", "service.record.unfinished or node.is_down", NEXT, "True",
+    ),
+    "only_a_namespace_that_a_node_has_is_left_again": Guard("planning/facts.py", " and bool(self.renamed)", NEXT, ""),
+    "a_rename_back_is_not_undone_before_it_has_ended": Guard(
+        "planning/facts.py", ' and not self.record.get("renames_back")', NEXT, "",
+    ),
+    "a_rename_back_goes_above_the_new_namespace": Guard(
+        "planning/rename.py", "if service.is_to_be_renamed_back else", NEXT, "if False else",
+    ),
+    "a_rollback_does_without_timelock_by_itself_only_if_no_node_was_on_it": Guard(
+        "planning/reverse.py", " or highest_known(service) is None", NEXT, "",
+    ),
+    "no_node_is_started_by_hand_beside_another_refusal": Guard(
+        "planning/next_command.py", '{refusal["code"] for refusal in refusals} != {DOWN}',
+        f"{NEXT}::test_a_stopped_node_of_an_embedded_service_is_started_by_hand_unless_more_is_wrong",
+    ),
     # The hold
     "the_new_file_is_bound_to_the_one_that_it_was_made_from": Guard(
         "node/staging.py", 'source not in (about["source_sha256"], about["sha256"])', SWITCHING,
@@ -293,8 +313,8 @@ GUARDS = {
         "pass",
     ),
     "a_node_is_held_only_by_a_run_that_it_obeys": Guard(
-        "operations/node_offline.py", "obey(node.install, run)", f"{NODE}::test_a_newer_run_takes_a_held_node_over",
-        "pass",
+        "operations/node_offline.py", 'obey(node.install, run, holds=state in ("offline", "held"))',
+        f"{NODE}::test_a_newer_run_takes_a_held_node_over", "pass",
     ),
     "a_node_is_started_only_by_a_run_that_it_obeys": Guard(
         "operations/node_online.py", "obey(node.install, run)", f"{NODE}::test_a_newer_run_takes_a_held_node_over",
@@ -517,8 +537,8 @@ GUARDS = {
     "a_bound_is_raised_if_timelock_has_come_near": Guard(
         "operations/reverse_steps.py", "if raise_to is not None:", STEPS, "if False:",
     ),
-    "the_first_node_takes_a_block_before_the_others_start": Guard(
-        "operations/reverse_steps.py", "reverse_checks.require_use(known.first_nodes[0], store, before)", STEPS, "pass",
+    "the_nodes_take_a_block_before_the_store_is_opened": Guard(
+        "operations/reverse_steps.py", "if not given.plan.live:", STEPS, "if False:",
     ),
     "the_last_timestamp_of_a_namespace_is_above_all_that_is_known": Guard(
         "operations/start_proofs.py", 'require_above_known(plan, last, "timelock-behind-backup")', STEPS, "pass",
@@ -536,7 +556,16 @@ GUARDS = {
         "operations/put_back_steps.py", "raise_only=True", STEPS, "raise_only=False",
     ),
     "no_rollback_begins_by_itself_once_a_node_has_served": Guard(
-        "operations/put_back_steps.py", " or given.plan.has_served", STEPS, "",
+        "operations/put_back_steps.py", "else plan.has_served", STEPS, "else False",
+    ),
+    "a_failed_rename_is_over_only_when_every_node_is_switched": Guard(
+        "operations/put_back_steps.py", " and _all_are_switched(given)", f"{UNITS}/operations/test_steps_back.py", "",
+    ),
+    "a_lost_answer_stays_unknown_when_the_store_is_asked_again": Guard(
+        "operations/coordinator.py", "{**came, **lost}", f"{UNITS}/operations/test_coordinator.py", "came",
+    ),
+    "an_idle_client_is_waited_for_if_no_node_shows_the_way_to_the_store": Guard(
+        "operations/step_arguments.py", " and is_shown", f"{UNITS}/operations/test_step_arguments.py", "",
     ),
     "a_client_that_did_not_migrate_is_invalidated_for": Guard(
         "operations/put_back_steps.py", "invalidate(do, given._replace(known=known, forwarded=Seen.of(fresh)), seen)",

@@ -240,8 +240,17 @@ def test_a_store_that_is_active_again_is_found(world, way, step):
         ("reverse", "reverse_start_first", "node-unhealthy"),
     ],
 )
-def test_the_others_are_not_started_unless_the_first_node_takes_timestamps(world, way, step, code):
+def test_a_run_goes_no_further_unless_its_first_nodes_take_timestamps(world, way, step, code):
     assert_refuses(begun(world, way, step), step, code)
+
+
+def test_a_hook_that_fails_on_the_first_node_keeps_no_other_down_and_fails_the_last_step(world):
+    run = begun(world, "migrate", "restart_first")
+    run.results["started"] = {"after_start": "The balancer says no."}
+    assert not run.take("restart_first").get("failed")
+    del run.results["started"]
+    assert "on n1: The balancer says no" in assert_refuses(run, "report", "hook-failed")["found"]
+    assert on_record(world, "unfinished") == (True,)
 
 
 def test_a_client_that_may_migrate_itself_is_on_record_and_its_invalidation_is_waited_for(world):
@@ -353,6 +362,13 @@ def test_a_rollback_waits_for_the_first_block_of_a_slow_node(world):
     assert not run.take("reverse_start_first").get("failed")
 
 
+def test_a_block_counts_that_nodes_have_taken_before_the_bound_was_read_back(world):
+    run = begun(world, "reverse", "reverse_raise")
+    world.take_block()
+    run.nodes_work = False
+    assert not run.until("reverse_start_first").take("reverse_start_first").get("failed")
+
+
 def test_a_rollback_that_goes_on_leaves_the_bound_and_waits_for_the_standbys(world):
     run = begun(world, "reverse", "reverse_restore")
     run.plan["live"] = True
@@ -436,6 +452,25 @@ def test_a_run_rolls_back_by_itself_only_after_a_first_start_of_a_service_that_h
     run.known["reverse_on_failure"], run.plan["has_served"] = wanted, has_served
     chosen = run.take("put_back", failure={"step": step, "code": "node-not-on-timelock"})
     assert (chosen["way"], chosen["nodes"], chosen["turns_back"]) == ("forward", [], turns_back)
+
+
+@pytest.mark.parametrize(("has_served", "turns_back"), [(False, True), (True, False)])
+def test_it_does_so_too_if_timelock_goes_away_before_that_start(world, has_served, turns_back):
+    run = begun(world, "migrate", "read_back")
+    run.known["reverse_on_failure"], run.plan["has_served"] = True, has_served
+    chosen = run.take("put_back", failure={"step": "read_back", "code": "timelock-unreachable"})
+    assert (chosen["way"], chosen["turns_back"]) == ("forward", turns_back)
+
+
+@pytest.mark.parametrize(
+    ("node", "code"),
+    [({"up_for": 30}, None), ({"up_for": 3}, "node-unhealthy"), ({"state": "down"}, "node-unhealthy"), (None, "node-lost")],
+)
+def test_no_second_wave_begins_unless_every_node_of_the_first_has_stayed_up(world, node, code):
+    run = Run(world, "migrate")
+    run.known["steady_seconds"] = 30
+    last = {"node": {"state": "serving", **node}} if node else {"unreachable": True}
+    assert run.take("steady", sights=[{"node": {"state": "serving"}}, last]).get("code") == code
 
 
 def test_a_run_that_has_lost_its_lock_does_not_roll_back_and_says_so(world):

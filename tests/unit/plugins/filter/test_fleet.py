@@ -186,8 +186,8 @@ def test_where_the_first_node_of_a_service_is_lost_the_verdict_has_what_another_
     service = {"coordinator": "one", "nodes": ["one", "two"], "service": "orders", "todo": "migrate"}
     service.update(refusals=[], namespace="orders", renamed_from=None, backup=None, highest_issued=None)
     failure = {"step": "stop", "code": "node-lost", "msg": "node-lost: one was left out."}
-    plan = {"run_id": "r", "services": {"orders": service}, "left_out": []}
-    hostvars = {"one": {"timelock_lock": {"epoch": 1}}, "two": {"timelock_failure": failure}}
+    plan = {"run_id": "r", "services": {"orders": service}, "left_out": [], "refusals": []}
+    hostvars = {"localhost": {}, "one": {"timelock_lock": {"epoch": 1}}, "two": {"timelock_failure": failure}}
     _failed, why, how = fleet.run_verdict(plan, hostvars, "/nowhere", False)["lines"]
     assert "one was left out" in why and "one was lost in a task of" in how
 

@@ -34,7 +34,7 @@ STOPPED = [line(1, "o-1", "stop", "begun"), line(2, "o-2", "stop", "begun"), lin
 def test_each_service_that_is_down_is_named_with_its_nodes_and_since_when(then, left):
     said = last_words([*STOPPED, *then, line(3, "u-1", "record", "changed", "prepare", "users")], "repair.yml")
     since = "02" if left == "o-2" else "01"
-    assert said[1] == f"orders: down, or held, since 2026-12-21T01:02:{since}Z: {left}."
+    assert said[1] == f"orders: told to stop, and not seen to serve since 2026-12-21T01:02:{since}Z: {left}."
     assert said[2:] == ["To go on, type:", "ansible-playbook atlasdb.timelock.repair"]
 
 

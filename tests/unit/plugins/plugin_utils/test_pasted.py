@@ -30,12 +30,10 @@ def limit(name: str) -> list[str]:
 @pytest.mark.parametrize("name", NAMES)
 def test_the_command_that_status_names_has_hosts_and_what_is_on_record_as_they_are(name):
     def pasted(**record: str) -> list[str]:
-        store = fleets.invalidated(record=fleets.record(direction="reverse"))
+        store = fleets.invalidated(record=fleets.record(**record))
         settings = fleets.settings(playing=[name])
         plan = plan_fleet([fleets.node(1, name=name)], {"orders": store}, fleets.TIMELOCK, settings)
-        plan["services"]["orders"].update(refusals=[], drifted=[], modes={name: "held"})
-        plan["services"]["orders"]["record"].update(record)
-        return arguments(fleet_status(plan, lambda do: typed(do, {}))["services"]["orders"]["command"])[2:]
+        return arguments(typed(fleet_status(plan)["services"]["orders"]["then"], {}))[2:]
 
     assert pasted(direction="reverse") == limit(name)
     assert pasted(direction="rename", rename_to=name) == ["-e", f"timelock_rename_to={name}", *limit(name)]

@@ -332,18 +332,18 @@ def test_a_service_counts_as_put_back_only_when_every_node_is():
     stops = [{"changed": True}, {"failed": True, "held": True}]
     left = check("left", way="back", nodes=["a", "b"], results=[{"changed": True}, {"skipped": True}], stops=stops)
     assert not left["as_it_was"] and "except b: the file that it had is not for TimeLock" in left["words"]
-    ending = {"failed": True, "code": "node-still-running", "found": "Process 7 of a is alive.", "do": "Wait."}
+    ending = {"failed": True, "code": "node-still-running", "found": "Process 7 of a is alive.", "do": "Wait, then run again."}
     words = check("left", way="back", playbook="repair.yml", nodes=["a"], results=[ending])["words"]
-    assert "alive. Wait. Start those" in words and "run repair.yml again" in words
+    assert words == "put back, except a: Process 7 of a is alive. Wait"
     shut_out = check("left", way="shut_out")
-    assert not shut_out["as_it_was"] and "nodes stay held" in shut_out["words"]
+    assert not shut_out["as_it_was"] and "no node was put back, since the old login" in shut_out["words"]
 
 
 def test_a_service_that_is_put_back_and_not_where_its_clients_look_for_it_is_told_so():
     undone = {"changed": True, "after_start": "The balancer says no."}
     left = check("left", way="back", nodes=["a", "b"], results=[{"after_start": None}, undone])
     assert left["as_it_was"]
-    assert "runs as before, but atlasdb_after_start_tasks failed on b: The balancer says no: do by" in left["words"]
+    assert "put back, but atlasdb_after_start_tasks failed on b: The balancer says no: do by" in left["words"]
     left = check("left", way="back", nodes=["a", "b"], results=[{"failed": True, "msg": "no"}, undone])
     assert not left["as_it_was"]
     assert "except a: no." in left["words"] and "failed on b: The balancer says no: do by hand" in left["words"]
@@ -362,46 +362,13 @@ def test_a_node_whose_tasks_after_the_start_failed_fails_the_step_behind_one_tha
     assert refused.value.code == "node-unhealthy"
 
 
-@pytest.mark.parametrize("playbook", ["migrate.yml", "repair.yml"])
-@pytest.mark.parametrize("way", ["forward", "older", "shut_out", "unknown"])
-def test_of_a_service_that_is_not_put_back_the_playbook_is_named_that_it_was_and_no_other(way, playbook):
-    words = check("left", way=way, playbook=playbook)["words"]
-    assert [word for word in words.split() if word.endswith(".yml")] == [playbook]
-
-
-def test_of_a_service_that_is_not_put_back_it_is_said_what_each_node_is():
-    still, gone = {"failed": True, "held": True}, {"changed": True}
-    nodes = {
-        "a": (gone, {}, "is held, and down"),
-        "b": (still, {}, "is held, and not proved gone"),
-        "c": ({"failed": True}, {}, "is not held"),
-        "d": ({"unreachable": True}, {}, "did not answer at its stop"),
-        "e": (gone, {"changed": True}, "serves"),
-        "f": (gone, {"failed": True, "started": True}, "was switched, and does not serve"),
-        "k": (gone, {"failed": True}, "was not started"),
-        "j": (gone, {"changed": True, "after_start": "no"}, "serves, and its tasks after the start failed"),
-        "g": (gone, {"unreachable": True}, "did not answer at its start"),
-        "h": ({}, {}, "was not touched by this run"),
-        "i": ({"skipped": True}, {"skipped": True}, "was not touched by this run"),
-    }
-    stops, starts, words = zip(*nodes.values(), strict=True)
-    left = check("left", way="unknown", nodes=list(nodes), stops=list(stops), starts=list(starts))
-    said = "; ".join(f"{node} {word}" for node, word in zip(nodes, words, strict=True))
-    assert not left["as_it_was"] and left["words"].endswith(f". Of its nodes {said}")
-
-
-def test_of_a_node_that_runs_on_its_old_configuration_still_it_is_not_said_that_it_is_held():
-    """The store was invalidated before, and the run has failed before it held any."""
-    words = check("left", way="forward", nodes=["a"], stops=[{}], starts=[{}])["words"]
-    assert "are held." not in words and words.endswith("Of its nodes a was not touched by this run")
-
-
-def test_a_node_that_has_its_embedded_configuration_is_not_said_to_be_held():
-    down, failed = {"changed": True}, {"failed": True}
-    results = [down, failed, {"unreachable": True}, {"skipped": True}]
-    left = check("left", way="as_left", nodes=["a", "b", "c", "d"], stops=[down] * 4, starts=[{}] * 4, results=results)
-    said = "a is down, with its new configuration; b is held, and down; c did not answer at its configuration; d is"
-    assert said in left["words"]
+@pytest.mark.parametrize("way", ["forward", "older", "shut_out", "unknown", "as_left", "half_renamed", "reactivated"])
+def test_the_steps_say_why_a_service_is_not_put_back_and_name_no_command_and_no_state_of_a_node(way):
+    """Those come from the last reading."""
+    done = [{"changed": True}]
+    left = check("left", way=way, playbook="repair.yml", nodes=["orders-1"], stops=done, starts=done, results=done)
+    assert not left["as_it_was"] and left["words"].startswith("no node was put back, since ")
+    assert not any(word in left["words"] for word in (".yml", "orders-1", "held", "down"))
 
 
 def test_a_plan_that_no_longer_holds_is_refused_with_all_its_reasons():

@@ -44,7 +44,7 @@ def asked(monkeypatch, quorum=True, refusal=None, check_mode=False, **more):
     monkeypatch.setattr(fleet_plan, "look", look)
     nodes = [fleets.node(number, look=fleets.look(number, "timelock")) for number in (1, 2, 3)]
     settings = {**fleets.settings(), "direction": "reverse", "fresh_timestamps": False, "rename_to": None}
-    settings["rehearsal"] = None
+    settings.update(rehearsal=None, automatic=False, own_run=None)
     params = {**settings, **more, "nodes": nodes, "stores": [], "host_looks": []}
     return fleet_plan.fleet_plan(params, check_mode)["services"]["orders"]["fresh_timestamp"]
 

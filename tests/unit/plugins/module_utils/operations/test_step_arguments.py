@@ -21,6 +21,7 @@ SKIPPED = {"skipped": True}
 
 def prepared(seen=NODES, **plan):
     """The variables of a coordinator whose nodes are staged."""
+    plan = {"todo": "migrate", "resuming": False, "proofs": {node: {"sessions": True} for node in NODES}, **plan}
     return {
         "timelock_now": {"services": {"orders": {"nodes": NODES, "nodes_to_stop": NODES, **plan}}},
         "timelock_lock": {"epoch": 3, "holder": {"user": "ops", "host": "controller"}},
@@ -41,6 +42,11 @@ def prepared(seen=NODES, **plan):
 )
 def test_an_idle_client_is_waited_for_unless_the_store_shows_every_client(settings, seen, seconds):
     assert known_so_far(SETTINGS | settings, [prepared(seen), {}, {}])["quiet_wait"] == seconds
+
+
+def test_it_is_waited_for_too_if_only_a_finished_run_has_seen_the_nodes_at_the_store():
+    all_down = prepared(proofs={node: {"sessions": False} for node in NODES})
+    assert known_so_far(SETTINGS, [all_down, {}, {}])["quiet_wait"] == 70
 
 
 def test_sessions_of_nodes_that_serve_again_are_not_waited_for():
@@ -92,6 +98,22 @@ def test_all_nodes_start_together_where_that_is_asked_for_unless_a_client_migrat
     together, direction, way, plan, first
 ):
     settings = SETTINGS | {"start_together": together, "direction": direction, "way": way}
+    assert known_so_far(settings, [prepared(**plan), {}, {}])["first_nodes"] == first
+
+
+@pytest.mark.parametrize(
+    ("way", "plan", "first"),
+    [
+        ("migrate", {"resuming": True, "has_served": False}, NODES[:1]),
+        ("migrate", {"resuming": True, "has_served": True}, NODES),
+        ("automated", {"resuming": True, "has_served": True}, NODES[:1]),
+        ("rename", {"resuming": True, "has_served": True, "todo": "rename", "renamed": []}, NODES[:1]),
+        ("rename", {"resuming": True, "todo": "rename", "renamed": NODES[:1]}, NODES),
+        ("rename", {"todo": "rename", "renames_back": True}, NODES),
+    ],
+)
+def test_they_do_so_too_where_their_configuration_was_tried_before(way, plan, first):
+    settings = SETTINGS | {"direction": plan.get("todo", "migrate"), "way": way}
     assert known_so_far(settings, [prepared(**plan), {}, {}])["first_nodes"] == first
 
 

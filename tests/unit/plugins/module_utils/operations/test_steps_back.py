@@ -121,3 +121,51 @@ def test_a_new_list_that_has_taken_over_a_rollback_which_began_after_its_plan_st
     assert (refused["code"], asked) == ("reverse-unfinished", [])
     seen, asked = taken("put_back", given)
     assert (seen["way"], seen["nodes"], asked) == ("untouched", [], [])
+
+
+UNHEALTHY = {"failed": True, "code": "node-unhealthy", "started": True}
+SERVES, SKIPPED = {"started": True, "proof": {"kind": "serving"}}, {"skipped": True}
+RENAMING = {
+    **KNOWN, "direction": "rename", "namespace": "shop", "plan": {**PLAN, "todo": "rename"}, "first_nodes": ["a"],
+    "reverse_on_failure": True,
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(
+    ("step", "first", "renames_back", "turns_back"),
+    [
+        ("restart_first", UNHEALTHY, False, True),
+        ("restart_first", UNHEALTHY, True, False),
+        ("restart_first", {"failed": True, "code": "stage-changed"}, False, False),
+        ("restart_first", {"unreachable": True}, False, False),
+        ("restart_others", SERVES, False, False),
+    ],
+)
+def test_a_rename_comes_back_once_if_its_first_node_has_the_new_name_and_fails(step, first, renames_back, turns_back):
+    known = {**RENAMING, "plan": {**RENAMING["plan"], "has_served": True, "renames_back": renames_back}}
+    given = {"known": known, "failure": {"step": step, "code": "node-unhealthy"}, "lock": {"epoch": 2}}
+    seen, _asked = taken("put_back", {**given, "started": [first, SKIPPED]})
+    assert (seen["way"], seen["nodes"], seen["turns_back"]) == ("half_renamed", [], turns_back)
+
+
+@pytest.mark.parametrize(
+    ("code", "started", "turns_back", "is_over"),
+    [
+        ("node-unhealthy", [{"fresh_timestamp": 13}, UNHEALTHY], False, True),
+        ("node-unhealthy", [SERVES, UNHEALTHY], False, True),
+        ("node-unhealthy", [UNHEALTHY, UNHEALTHY], True, False),
+        ("node-unhealthy", [UNHEALTHY, SKIPPED], False, False),
+        ("node-unhealthy", [UNHEALTHY, {"unreachable": True}], False, False),
+        ("node-unhealthy", [UNHEALTHY, {"failed": True, "code": "node-still-running"}], False, False),
+        ("hook-failed", [SERVES, SERVES], False, False),
+    ],
+)
+def test_a_failed_rename_is_over_only_if_every_node_has_the_new_name(code, started, turns_back, is_over):
+    given = {
+        "known": RENAMING, "failure": {"code": code}, "chosen": {"way": "half_renamed", "turns_back": turns_back},
+        "started": started, "read_back": {"fresh_timestamp": 12, "store": {"identity": {}}},
+    }  # fmt: skip
+    _seen, ((_module, written),) = taken("leave", given, handover_record={})
+    changes = written["changes"]
+    expected = ("released", False, "shop") if is_over else ("noted", True, None)
+    assert (written["state"], changes["unfinished"], changes.get("namespace")) == expected

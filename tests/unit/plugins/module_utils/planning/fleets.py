@@ -57,6 +57,7 @@ def look(number: int, mode: str = "leader", running: bool = True) -> dict:
             "hold_intact": mode == "held",
             "epoch": {"service": "orders", "epoch": 3, "run_id": "earlier"} if mode == "held" else None,
             "hold_undone": False,
+            "seen_before": mode == "held",
             "stops_along": [],
             "manager_state": "active" if running else "inactive",
             "health": {"ok": running, "detail": "200" if running else "refused"},
@@ -94,6 +95,28 @@ def node(number: int, service: str = "orders", **more) -> dict:
         "look": look(number),
         **more,
     }
+
+
+def nodes(*states: str) -> list:
+    """Nodes of orders. Each state is a mode, and any of "down", "seen" (by a run), "sick" and "shop" (a namespace).
+
+    "held" alone is held with its embedded file, and "held timelock" with one for TimeLock.
+    """
+    made = []
+    for number, words in enumerate(map(str.split, states), 1):
+        one = look(number, words[0], running=words[0] != "held" and "down" not in words)
+        config, probe = one["config"], one["probe"]
+        probe["start_command"] = "systemctl start orders"
+        probe["seen_before"] |= "seen" in words
+        probe["health"]["ok"] &= "sick" not in words
+        if words[0] == "held":
+            probe["hold"]["epoch"] = 3
+        if "timelock" in words:
+            config.update(look(number, "timelock")["config"], mode=words[0])
+        if "shop" in words:
+            config["namespace"] = config["shared"]["namespace"] = "shop"
+        made.append(node(number, look=one))
+    return made
 
 
 def store(**more) -> dict:
@@ -160,10 +183,10 @@ def settings(**more) -> dict:
     }
 
 
-def telling(nodes: list, settings: dict) -> list:
-    """``nodes`` with the reasons among ``settings``, which are their service's and no longer among those then."""
+def telling(members: list, settings: dict) -> list:
+    """``members`` with the reasons among ``settings``, which are their service's and no longer among those then."""
     reasons = {name: settings.pop(name) for name in REASONS if name in settings}
-    return [{**node, **reasons} for node in nodes]
+    return [{**node, **reasons} for node in members]
 
 
 TIMELOCK = {"refusals": [], "namespaces": []}

@@ -28,13 +28,14 @@ def plan(mode, running=(False, False), spoil=lambda looks: None):
 def test_status_and_verdict_name_the_playbook_that_starts_a_migrated_service():
     status = fleet_status(plan("timelock"))
     assert "migrated, down" in status["lines"][1] and status["services"]["orders"]["do"] == START
-    first, second = verdict(plan("timelock"), {"orders": {}}, {}, False)["lines"]
-    assert first.startswith("orders: migrated, and is down") and second == f"orders: no node serves. Type: {START}"
+    first, nodes, to_type = verdict(plan("timelock"), {"orders": {}}, {}, False)["lines"][:3]
+    assert first.startswith("orders: migrated, and is down") and nodes == "orders: orders-1, orders-2: down."
+    assert to_type == f"orders: To go on, type: {START}" and to_type in status["lines"]
 
 
 def test_status_names_the_start_command_of_an_embedded_service():
-    start = "on orders-1, systemctl start orders; on orders-2, systemctl start orders"
-    assert f"orders: down: no node serves. To start it: {start}" in fleet_status(plan("leader"))["lines"]
+    start = [f"orders: To start orders-{number}, on its host, type: systemctl start orders" for number in (1, 2)]
+    assert fleet_status(plan("leader"))["lines"][-3:] == ["orders: orders-1, orders-2: down.", *start]
 
 
 def test_a_service_is_not_called_down_while_a_node_serves_or_may():

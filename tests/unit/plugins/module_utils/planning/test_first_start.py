@@ -20,7 +20,7 @@ def plan(state="down", changed=False, servers=fleets.SERVERS, direction="migrate
     """The first node is switched and is down, hangs or serves. The others are held."""
     first = fleets.look(1, "timelock", running=state != "down")
     first["anew"] = {"diff": "+ right", "changed": changed, "problems": []}
-    first["probe"]["as_switched"] = True
+    first["probe"].update(as_switched=True, seen_before=True)
     first["config"]["timelock"] = {"servers": servers}
     first["config"]["shared"]["timelock_servers"] = servers
     if state == "hangs":

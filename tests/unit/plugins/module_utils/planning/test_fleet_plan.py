@@ -461,7 +461,7 @@ def test_a_held_node_whose_file_an_agent_has_rewritten_is_refused():
 
 
 @pytest.mark.parametrize("store", [fleets.store(), fleets.invalidated()])
-def test_one_that_has_its_file_of_before_again_is_held_again_where_nothing_has_started_it(store):
+def test_one_that_has_its_file_of_before_again_is_held_again_even_if_it_was_started(store):
     nodes = [fleets.node(number, look=fleets.look(number, "held", running=False)) for number in (1, 2, 3)]
     nodes[1]["look"]["probe"] |= {"hold_intact": False, "hold_undone": True}
     store = {**store, "sessions": [], "record": fleets.record()}
@@ -470,13 +470,15 @@ def test_one_that_has_its_file_of_before_again_is_held_again_where_nothing_has_s
     assert "orders-2" in service["nodes_to_stop"]
     assert any("orders-2 is held, and has its file of before again: nothing" in note for note in service["notes"])
     nodes[1]["look"]["probe"]["process"]["running"] = True
-    assert "hold-impossible" in codes(plan(nodes, store, {"refusals": [], "namespaces": ["orders"]}))
+    started = plan(nodes, store, {"refusals": [], "namespaces": ["orders"]})["services"]["orders"]
+    assert (started["refusals"], "orders-2" in started["nodes_to_stop"]) == ([], True)
 
 
-def test_a_node_that_an_unfinished_run_put_back_and_that_did_not_start_again_is_refused():
+def test_a_node_that_an_unfinished_run_put_back_and_that_did_not_start_again_is_refused_unless_it_was_seen():
     nodes = [fleets.node(number, look=fleets.look(number, running=number > 1)) for number in (1, 2, 3)]
-    planned = plan(nodes, fleets.store(record=fleets.record()))
-    assert codes(planned) == ["node-unhealthy-before"]
+    assert codes(plan(nodes, fleets.store(record=fleets.record()))) == ["proof-missing"]
+    nodes[0]["look"]["probe"]["seen_before"] = True
+    assert codes(plan(nodes, fleets.store(record=fleets.record()))) == []
 
 
 def test_nodes_that_are_switched_already_are_not_stopped_again():

@@ -129,18 +129,19 @@ def test_it_is_wanted_where_something_in_the_store_is_above_its_backup():
 
 @pytest.mark.parametrize("timelock", [GONE, EMPTY], ids=["it does not answer", "a new one has nothing"])
 def test_where_timelock_is_lost_status_says_what_to_type(timelock):
-    told = "reverse.yml --limit orders-1,orders-2,orders-3 -e timelock_lost=true rolls back without it"
+    told = "type: reverse.yml --limit orders-1,orders-2,orders-3 -e timelock_lost=true"
     for direction in ("migrate", "reverse"):
         lost = plan(number=None, direction=direction, timelock=timelock)
-        assert told in " ".join(fleet_status(lost[0])["lines"])
+        assert any(line.endswith(told) for line in fleet_status(lost[0])["lines"])
     lines = fleet_status(plan(number=None, direction="migrate", record={"journal": None})[0])["lines"]
-    assert told not in " ".join(lines)
+    assert not any(line.endswith(told) for line in lines)
 
 
 def test_a_way_back_that_did_not_end_goes_on_by_the_number_on_record_while_no_node_has_a_file_for_timelock():
     begun = {"direction": "reverse", "highest_issued": str(TS + 1), "journal": []}
     configured = fleets.node(2)
     configured["look"] = fleets.look(2, "leader", running=False)
+    configured["look"]["probe"]["seen_before"] = True
     _fleet, service = plan([held(1), configured, held(3)], record=begun)
     assert (service["refusals"], service["highest_issued"]) == ([], str(TS + 1))
     for number in ("", str(TS + 1)):

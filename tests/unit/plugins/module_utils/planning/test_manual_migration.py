@@ -58,7 +58,8 @@ def test_a_store_that_was_invalidated_by_hand_is_no_alarm_while_nobody_ever_used
     assert "repair.yml" in service["refusals"][1]["do"]
     status = fleet_status(planned)
     assert status["alarming"] == []
-    assert (status["services"]["orders"]["state"], status["services"]["orders"]["do"]) == ("by hand", "repair.yml")
+    now = status["services"]["orders"]
+    assert (now["state"], now["do"], now["then"]) == ("by hand", "see proof-missing", "repair.yml")
     assert plan(fleets.invalidated(), repair=True, accept_unproven="looked")[0]["todo"] == "migrate"
 
 
@@ -94,7 +95,7 @@ def test_a_service_that_a_run_left_embedded_and_somebody_invalidated_then_is_rep
     nodes, store = embedded_again(how, **ended)
     behind_it = {**LISTED, "fresh": {"orders": 1_900_000}}
     status = fleet_status(plan_fleet(nodes, {"orders": store}, behind_it, fleets.settings()))
-    assert (status["services"]["orders"]["do"], status["alarming"]) == ("repair.yml", [])
+    assert (status["services"]["orders"]["then"], status["alarming"]) == ("repair.yml", [])
     nodes = fleets.telling(nodes, {"accept_unproven": "looked"})
     planned = plan_fleet(nodes, {"orders": store}, behind_it, fleets.settings(repair=True))
     assert (codes(planned["services"]["orders"]), planned["services"]["orders"]["todo"]) == ([], "migrate")
@@ -225,7 +226,7 @@ def test_a_service_with_nothing_to_repair_is_left_alone_though_a_node_cannot_be_
 
 def test_a_repair_that_died_is_what_to_type_though_a_node_cannot_be_reached():
     status = fleet_status(without_sight_of_one(DIED, LISTED))["services"]["orders"]
-    assert (status["state"], status["do"]) == ("unfinished", "repair.yml")
+    assert (status["state"], status["do"], status["then"]) == ("unfinished", "see node-unreachable", "repair.yml")
 
 
 @pytest.mark.parametrize(("way", "after"), [("reverse", fleets.store()), ("rename", fleets.invalidated())])
@@ -240,7 +241,9 @@ def test_a_backup_in_the_wrong_place_amid_a_way_back_or_a_rename_is_brought_back
         "repair.yml cannot move the backup" in told["bound-manual-backup"] and "by hand" in told["bound-manual-backup"]
     )
     mode = "leader" if way == "reverse" else "timelock"
-    assert plan({**after, "record": begun}, LISTED, mode, **settings)[0]["todo"] == way
+    nodes = fleets.nodes(*[f"{mode} down seen"] * 3)
+    planned = plan_fleet(nodes, {"orders": {**after, "record": begun}}, LISTED, fleets.settings(**settings))
+    assert planned["services"]["orders"]["todo"] == way
 
 
 def test_a_migration_that_was_only_begun_by_hand_is_named_and_goes_on_as_ever():

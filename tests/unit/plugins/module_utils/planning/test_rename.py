@@ -210,6 +210,7 @@ def test_a_node_that_has_its_embedded_file_again_amid_a_rename_gets_the_one_for_
         "rename_namespace.yml again."
     )
     made[2]["look"] = fleets.look(3, "timelock", running=False)
+    made[2]["look"]["probe"]["seen_before"] = True
     assert codes(plan(made, record=BEGUN)) == []
     assert "migrate.yml first" in refusal(plan(nodes("timelock", "leader")), "rename-not-migrated")["do"]
 

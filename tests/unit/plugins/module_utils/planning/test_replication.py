@@ -18,6 +18,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface 
 )
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
+BEFOREHAND = "do this first, or an automatic rollback harms the replication."
 FINDINGS = [
     Finding(ANY_RUN, "Any.", "Do.", "kvs-standby-away"),
     Finding(WAY_BACK, "Back.", "Do.", "kvs-published"),
@@ -28,7 +29,7 @@ FINDINGS = [
 @pytest.mark.parametrize(
     ("mode", "direction", "record", "refused", "noted"),
     [
-        ("leader", "migrate", None, ["Any."], ["Back. Do.", "Store. Do."]),
+        ("leader", "migrate", None, ["Any."], [f"{BEFOREHAND} Back. Do.", "Store. Do."]),
         ("timelock", "migrate", None, [], ["Store. Do."]),
         ("timelock", "reverse", None, ["Any.", "Back."], ["Store. Do."]),
         ("held", "reverse", fleets.record(), ["Any."], ["Back. Do.", "Store. Do."]),

@@ -55,24 +55,16 @@ def test_nobody_is_told_to_start_a_node_with_its_old_file_on_an_invalidated_stor
     made = nodes("timelock", "leader")
     made[1]["look"] = fleets.look(2, running=False)
     planned = plan(made, MIGRATED, direction=direction, rename_to="shop")
-    (down,) = [one for one in planned[1]["refusals"] if one["code"] == "node-unhealthy-before"]
-    assert "do not start it. Then run what status.yml names" in down["do"]
+    assert "proof-missing" in codes(planned)
+    assert not any("into service" in one["do"] for one in planned[1]["refusals"])
     status = fleet_status(plan(made, MIGRATED, fleets.record(unfinished=False, nodes=[]), direction="migrate")[0])
-    assert status["services"]["orders"]["do"] == "migrate.yml"
+    assert (status["services"]["orders"]["do"], status["services"]["orders"]["start"]) == ("migrate.yml", {})
 
 
-def test_as_many_nodes_are_started_first_as_elect_a_leader_together():
+@pytest.mark.parametrize("quorum", [0, 1, 2])
+def test_all_nodes_are_started_together_whatever_their_quorum(quorum):
     made = nodes("timelock", "timelock", "timelock")
-    assert plan(made, MIGRATED)[1]["start_first"] == ["orders-1"]
-    made[1]["look"]["config"]["quorum"] = 2
-    assert plan(made, MIGRATED)[1]["start_first"] == ["orders-1", "orders-2"]
-    made[2]["look"]["config"] = None
-    assert plan(made, MIGRATED)[1]["start_first"] == ["orders-1", "orders-2"]
-
-
-def test_all_nodes_are_started_together_if_placeholders_hide_the_quorum():
-    made = nodes("timelock", "timelock", "timelock")
-    made[0]["look"]["config"]["quorum"] = 0
+    made[0]["look"]["config"]["quorum"] = quorum
     assert plan(made, MIGRATED)[1]["start_first"] == ["orders-1", "orders-2", "orders-3"]
 
 
@@ -203,7 +195,7 @@ def test_one_that_was_cut_short_with_a_live_bound_and_no_node_on_it_proves_every
         assert (service["refusals"], service["todo"]) == ([], "reverse")
         assert service["nodes_to_stop"] == ["orders-1", "orders-2", "orders-3"]
     _fleet, service = plan(down, {}, {**BEGUN, "unfinished": False, "outcome": "reversed"})
-    assert (service["todo"], service["nodes_to_stop"]) == ("refused", [])
+    assert (service["todo"], service["nodes_to_stop"], service["down"]) == ("nothing", [], True)
 
 
 EMPTY = {**MIGRATED, "backup": None, "code": "bound-unreadable", "reason": "No row.", "empty_table": True}
@@ -278,11 +270,13 @@ def test_no_service_goes_forward_from_the_middle_of_the_way_back_and_status_says
     assert (status["state"], status["do"]) == ("on the way back", "reverse.yml --limit orders-1,orders-2,orders-3")
 
 
-def test_status_names_the_number_that_was_said_of_a_lost_timelock():
-    begun = {**BEGUN, "highest_issued": "9000000"}
-    fleet, _service = plan(nodes("held", "held", "held"), MIGRATED, begun, direction="migrate")
-    said = "reverse.yml --limit orders-1,orders-2,orders-3 -e timelock_lost=true -e timelock_highest_issued=9000000"
-    assert fleet_status(fleet)["services"]["orders"]["do"] == said
+def test_status_names_the_number_that_was_said_of_a_lost_timelock_unless_that_is_back():
+    store = {"orders": fleets.store(**MIGRATED, record={**BEGUN, "highest_issued": "9000000"})}
+    lost = {"refusals": [Refusal("timelock-unreachable", "No quorum.")], "namespaces": []}
+    said = " -e timelock_lost=true -e timelock_highest_issued=9000000"
+    for timelock, options in ((lost, said), ({"refusals": [], "namespaces": ["orders"]}, "")):
+        status = fleet_status(plan_fleet(nodes("held", "held", "held"), store, timelock, fleets.settings()))
+        assert status["services"]["orders"]["do"] == f"reverse.yml --limit orders-1,orders-2,orders-3{options}"
 
 
 @pytest.mark.parametrize(("there", "alarming"), [(("held", "held", "held"), []), (("held", "timelock"), ["orders"])])
@@ -356,6 +350,6 @@ def test_that_it_is_lost_is_noted_and_that_its_clients_are_down_must_be_accepted
     _fleet, service = plan(made, nobody_there, highest_issued="9000000", accept_unproven="looked")
     assert service["refusals"] == []
     assert service["notes"] == [
-        "accepted unproven (timelock_lost): TimeLock never gave out more than 9000000",
         "accepted unproven (looked): orders-1 do not run, so the run cannot test that its checks would notice them.",
+        "accepted unproven (timelock_lost): TimeLock never gave out more than 9000000",
     ]

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.verdict import verdict
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.report import runs
 
 MIGRATED = {
@@ -21,12 +22,11 @@ FAILURE = {"step": "read", "code": "bound-moved", "msg": "bound-moved: it moved.
 
 
 def end(voice, todo="migrate", check_mode=False, left_out=(), highest_issued=None, proved=False):
-    refusals = [{"code": "probe-blind"}] if todo == "refused" else []
-    orders = {"todo": todo, "namespace": "orders", "backup": None, "refusals": refusals, "store": "invalidated"}
+    refusals = [Refusal("probe-blind", "No port.").result()] if todo == "refused" else []
+    orders = {**runs.plan()["services"]["orders"], "todo": todo, "refusals": refusals, "store": "invalidated"}
     orders.update(highest_issued=highest_issued, highest_proved=proved)
-    orders.update(renamed_from="sales" if todo == "rename" else None, coordinator="orders-1")
-    orders.update(service="orders", nodes=["orders-1"], up={"orders-1": True})
-    plan = {"run_id": "r", "services": {"orders": orders}, "left_out": left_out}
+    orders.update(renamed_from="sales" if todo == "rename" else None)
+    plan = {"run_id": "r", "services": {"orders": orders}, "left_out": left_out, "refusals": []}
     times = {"orders": TIMES} if voice else {}
     return verdict(plan, {"orders": voice}, times, check_mode)
 

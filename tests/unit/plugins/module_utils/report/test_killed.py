@@ -37,8 +37,8 @@ def killed_in(folder, step, holder=GONE, plan=True):
     ("step", "outcome", "left"),
     [
         ("prepare", "failed", "no node is known to be down"),
-        ("invalidate", "failed", "down, or held: orders-1, orders-2, orders-3"),
-        ("restart_others", "failed", "down, or held: orders-2, orders-3"),
+        ("invalidate", "failed", "told to stop, and not seen to serve again: orders-1, orders-2, orders-3"),
+        ("restart_others", "failed", "told to stop, and not seen to serve again: orders-2, orders-3"),
     ],
 )
 def test_it_says_in_which_step_the_run_ended_and_which_nodes_are_down(tmp_path, step, outcome, left):

@@ -1,0 +1,188 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The command that a service needs next, and the states from which a procedure goes on."""
+
+from __future__ import annotations
+
+import shlex
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import MOVES
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.status import status_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
+
+NAMES = ["orders-1", "orders-2", "orders-3"]
+LIMIT = f"--limit {','.join(NAMES)}"
+THERE = {"refusals": [], "namespaces": ["orders", "shop"]}
+AWAY = {"refusals": [Refusal("timelock-unreachable", "No quorum.")], "namespaces": []}
+EFFECTS = [*(("stop", name) for name in NAMES), ("fast-forward", NAMES[0]), ("invalidate", NAMES[0])]
+ALL_HELD = {"journal": [{"effect": effect, "node": node, "came": "changed"} for effect, node in EFFECTS]}
+ENDED = {"unfinished": False, "holder": None, "outcome": "migrated"}
+PUT_BACK = {**ENDED, "outcome": "put back"}
+RENAMING = {"direction": "rename", "rename_to": "shop", "renamed_from": "orders"}
+RENAMING_BACK = {"direction": "rename", "rename_to": "orders", "renamed_from": "shop", "renames_back": True}
+
+MIGRATE, REVERSE, START = "migrate.yml", f"reverse.yml {LIMIT}", f"server_list.yml {LIMIT}"
+LOST = f"{REVERSE} -e timelock_lost=true"
+REHEARSE = f"rehearse.yml {LIMIT} -e timelock_rehearse_rolling=false"
+TO_SHOP, TO_ORDERS = (f"rename_namespace.yml -e timelock_rename_to={name} {LIMIT}" for name in ("shop", "orders"))
+
+HELD, SERVING, DEAD = ("held",) * 3, ("timelock",) * 3, ("timelock down seen",) * 3
+HALF_RENAMED = ("timelock down seen shop", "held timelock", "held timelock")
+
+
+def plan(states, store=fleets.invalidated, record=None, timelock=THERE, **settings):
+    nodes = fleets.telling(fleets.nodes(*states), settings)
+    found = store(record=None if record is None else fleets.record(**record))
+    found["sessions"] = [one for one, node in zip(found["sessions"], nodes, strict=True) if _runs(node)]
+    return plan_fleet(nodes, {"orders": found}, timelock, fleets.settings(**settings))["services"]["orders"]
+
+
+def _runs(node):
+    return node["look"]["probe"]["process"]["running"]
+
+
+def codes(planned):
+    return [refusal["code"] for refusal in planned["refusals"]]
+
+
+def settings_of(command):
+    """The request that the playbook in ``command`` makes with its extra variables."""
+    playbook, *options = shlex.split(command.replace("NUMBER", "9000000"))
+    given = dict(option.removeprefix("timelock_").split("=") for option in options if "=" in option)
+    return {
+        "migrate.yml": {},
+        "repair.yml": {"repair": True},
+        "rehearse.yml": {"rehearsal": "rolling" if given.get("rehearse_rolling") == "true" else "whole"},
+        "server_list.yml": {"direction": "new list"},
+        "rename_namespace.yml": {"direction": "rename", "rename_to": given.get("rename_to")},
+        "reverse.yml": {"direction": "reverse", "highest_issued": given.get("lost") and given.get("highest_issued", "")},
+    }[playbook]
+
+
+STATES = {
+    "embedded": ((("leader",) * 3, fleets.store, None, fleets.TIMELOCK), {"then": MIGRATE}),
+    "held before the invalidation": ((HELD, fleets.store, {}), {"then": MIGRATE, "otherwise": REHEARSE}),
+    "held, and TimeLock is away": (
+        (HELD, fleets.store, {}, AWAY), {"first": "timelock-unreachable", "then": MIGRATE, "otherwise": REHEARSE},
+    ),
+    "held in a rehearsal": ((HELD, fleets.store, {"rehearsal": "whole"}, AWAY), {"then": REHEARSE}),
+    "invalidated": ((HELD, fleets.invalidated, {}), {"then": MIGRATE, "otherwise": REVERSE}),
+    "invalidated, and TimeLock is away": (
+        (HELD, fleets.invalidated, ALL_HELD, AWAY),
+        {"first": "timelock-unreachable", "then": MIGRATE, "otherwise": LOST},
+    ),
+    "a node was on the TimeLock that is away": (
+        (("timelock down seen", "held", "held"), fleets.invalidated, ALL_HELD, AWAY),
+        {"first": "timelock-unreachable", "then": MIGRATE, "otherwise": f"{LOST} -e timelock_highest_issued=NUMBER"},
+    ),
+    "invalidated by hand": ((("leader down",) * 3, fleets.invalidated, None, fleets.TIMELOCK), {
+        "first": "proof-missing", "then": "repair.yml",
+    }),
+    "migrated": ((SERVING, fleets.invalidated, ENDED), {}),
+    "one migrated node is down": (((*SERVING[:2], DEAD[0]), fleets.invalidated, ENDED), {"then": START}),
+    "all migrated nodes are down": ((DEAD, fleets.invalidated, ENDED), {"then": START, "otherwise": REVERSE}),
+    "rolling back": ((("held timelock",) * 3, fleets.invalidated, {"direction": "reverse"}), {"then": REVERSE}),
+    "a rollback was put back": ((SERVING, fleets.invalidated, {**PUT_BACK, "direction": "reverse"}), {"again": REVERSE}),
+    "half renamed": ((HALF_RENAMED, fleets.invalidated, RENAMING), {"then": TO_SHOP, "otherwise": TO_ORDERS}),
+    "half renamed back": ((HALF_RENAMED, fleets.invalidated, RENAMING_BACK), {"then": TO_ORDERS}),
+    "renamed back": ((SERVING, fleets.invalidated, {**RENAMING_BACK, **ENDED}), {"again": TO_SHOP}),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("state", "expected"), STATES.values(), ids=STATES)
+def test_the_plan_accepts_each_command_that_is_named_unless_something_is_to_be_fixed_first(state, expected):
+    status = status_of(plan(*state))
+    named = {key: status[key] for key in ("then", "otherwise", "again") if status[key]}
+    assert {**named, **({"first": status["first"]["code"]} if status["first"] else {})} == expected
+    for key, command in named.items():
+        planned = plan(*state, **settings_of(command))
+        if key == "then" and status["first"]:
+            assert status["first"]["code"] in codes(planned)
+        else:
+            assert planned["todo"] in MOVES, (command, codes(planned))
+        assert planned["next"]["do"] == status["then"], "every playbook names the same one"
+
+
+def test_a_stopped_node_of_an_embedded_service_is_started_by_hand_unless_more_is_wrong():
+    states = ("leader", "leader down", "leader")
+    status = status_of(plan(states, fleets.store, None, fleets.TIMELOCK))
+    assert (status["start"], status["then"]) == ({"orders-2": "systemctl start orders"}, None)
+    older_copy = {**PUT_BACK, "numbers": {"bound": "9000000"}}
+    assert status_of(plan(states, fleets.store, older_copy))["start"] == {}
+    assert status_of(plan(states, lambda record: fleets.store(code="bound-out-of-range", reason="Huge.")))["start"] == {}
+    assert status_of(plan(states, fleets.invalidated, ENDED))["start"] == {}
+
+
+@pytest.mark.parametrize(("playbook", "then"), [("reverse.yml", REVERSE), ("rename_namespace.yml", None)])
+def test_while_the_store_is_away_the_held_nodes_tell_which_playbook_goes_on(playbook, then):
+    nodes = fleets.nodes(*HELD)
+    nodes[1]["look"]["probe"]["epoch"].update(epoch=4, playbook=playbook)
+    away = {"orders": {"refusal": Refusal("kvs-unreachable", "Refused.")}}
+    status = status_of(plan_fleet(nodes, away, THERE, fleets.settings())["services"]["orders"])
+    assert (status["first"]["code"], status["then"], status["otherwise"]) == ("kvs-unreachable", then, None)
+
+
+@pytest.mark.parametrize(
+    ("node", "at_store", "refused"),
+    [
+        ("timelock down seen", NAMES, []),
+        ("timelock sick", NAMES, []),
+        ("timelock down", NAMES, ["proof-missing"]),
+        ("timelock down seen", NAMES[:2], ["proof-missing"]),
+    ],
+)
+@pytest.mark.parametrize("command", [REVERSE, TO_SHOP])
+def test_a_node_that_does_not_serve_is_no_obstacle_if_its_process_and_session_were_seen(command, node, at_store, refused):
+    state = (*SERVING[:2], node), fleets.invalidated, {**ENDED, "sessions_seen": at_store, "rename_to": "shop"}
+    assert codes(plan(*state, **settings_of(command))) == refused
+    assert codes(plan(*state, **settings_of(command), accept_unproven="looked")) == []
+
+
+@pytest.mark.parametrize(("node", "refused"), [("leader down seen", []), ("leader down", ["proof-missing"])])
+def test_a_resumed_migration_needs_no_health_but_a_new_one_does(node, refused):
+    assert codes(plan(("held", "held", node), fleets.store, {})) == refused
+    assert codes(plan(("leader", "leader", node), fleets.store, PUT_BACK)) == ["node-unhealthy-before"]
+
+
+def test_what_a_finished_run_saw_does_not_stand_in_for_the_session_of_a_node_that_serves():
+    store = {"orders": fleets.invalidated(record=fleets.record(**ENDED), sessions=[])}
+    planned = plan_fleet(fleets.nodes(*SERVING[:2], DEAD[0]), store, THERE, fleets.settings())
+    assert planned["services"]["orders"]["sessions_seen"] == NAMES[2:]
+
+
+def test_a_rename_back_leaves_the_new_namespace_with_all_nodes_stopped():
+    planned = plan(HALF_RENAMED, record=RENAMING, **settings_of(TO_ORDERS))
+    assert (planned["renamed_from"], planned["namespace"], planned["renames_back"]) == ("shop", "orders", True)
+    assert (planned["todo"], planned["nodes_to_stop"]) == ("rename", NAMES)
+    assert not plan(HALF_RENAMED, record=RENAMING, **settings_of(TO_SHOP))["renames_back"]
+    assert plan(HALF_RENAMED, record=RENAMING_BACK, **settings_of(TO_ORDERS))["renames_back"]
+
+
+@pytest.mark.parametrize(
+    ("states", "record", "target"),
+    [(("held timelock",) * 3, RENAMING, "orders"), (HALF_RENAMED, RENAMING_BACK, "shop"), (HALF_RENAMED, RENAMING, "x")],
+)
+def test_no_namespace_is_left_that_may_be_below_the_other_one(states, record, target):
+    assert "rename-unfinished" in codes(plan(states, record=record, direction="rename", rename_to=target))
+
+
+@pytest.mark.parametrize(
+    ("states", "timelock", "is_automatic", "highest", "refused"),
+    [
+        (HELD, AWAY, True, "2000001", []),
+        (HELD, AWAY, False, None, ["timelock-unreachable"]),
+        (HELD, THERE, True, None, []),
+        (("timelock down seen", "held", "held"), AWAY, True, None, ["timelock-unreachable"]),
+        (HELD, {**AWAY, "refusals": [Refusal("timelock-stuck", "Errors.")]}, True, None, ["timelock-stuck"]),
+    ],
+)
+def test_an_automatic_rollback_does_without_a_timelock_that_is_away_if_no_node_was_on_it(
+    states, timelock, is_automatic, highest, refused
+):
+    planned = plan(states, record=ALL_HELD, timelock=timelock, direction="reverse", is_automatic=is_automatic)
+    assert (planned["highest_issued"], codes(planned)) == (highest, refused)
