@@ -162,7 +162,7 @@ GUARDS = {
         f"{NODE}::test_the_new_configuration_needs_the_handover_of_this_very_run",
     ),
     "a_node_starts_only_when_its_old_process_is_gone": Guard(
-        "node/online.py", "(look := node.probe.look(marker[\"seen\"])).running", SWITCHING
+        "node/online.py", "while look.running:", SWITCHING, "while False:",
     ),
     "the_store_is_the_one_that_the_running_service_has": Guard(
         "client_config/java_options.py", "keys and keys[0] in _READ", f"{UNITS}/client_config/test_java_options.py"
@@ -176,8 +176,8 @@ GUARDS = {
     ),
     # Whose process it is
     "a_signal_goes_only_to_a_proved_process": Guard(
-        "node/offline.py", "for process in node.probe.proved(node.probe.look(seen), planned):", OWNERSHIP,
-        "for process in node.probe.look(seen).processes:",
+        "node/offline.py", "node.probe.proved(node.probe.look(seen), planned)", OWNERSHIP,
+        "node.probe.look(seen).processes",
     ),
     "a_process_without_port_or_configuration_is_not_proved": Guard(
         "node/ownership.py", "if tree & bearers else", OWNERSHIP, "if True else",
@@ -201,7 +201,7 @@ GUARDS = {
         "node/offline.py", "stranger is not None", OWNERSHIP,
     ),
     "a_held_service_that_is_started_over_and_over_is_stopped": Guard(
-        "node/online.py", 'offline.end_restarts(node, marker["seen"])', SWITCHING, "pass",
+        "node/online.py", "offline.end_restarts(node, seen, restarts)", SWITCHING, "pass",
     ),
     "nothing_is_killed_unless_that_is_allowed": Guard("node/offline.py", "service.stop_kill", OWNERSHIP, "True"),
     # The plan
@@ -333,7 +333,7 @@ GUARDS = {
         "node/online.py", "_require_as_looked_at(node, looked_at)", SWITCHING, "pass",
     ),
     "no_process_older_than_its_file_is_taken_for_the_new_one": Guard(
-        "node/online.py", "if old:", SWITCHING, "if False:",
+        "node/online.py", "if old := self._older(look):", SWITCHING, "if False:",
     ),
     "a_node_serves_with_a_process_younger_than_its_file": Guard(
         "node/online.py", "if self._older(look):", SWITCHING, "if False:",
