@@ -561,6 +561,10 @@ GUARDS = {
     "a_failed_rename_is_over_only_when_every_node_is_switched": Guard(
         "operations/put_back_steps.py", " and _all_are_switched(given)", f"{UNITS}/operations/test_steps_back.py", "",
     ),
+    "a_rename_whose_namespace_does_not_move_is_not_over": Guard(
+        "operations/put_back_steps.py", ' and any(start.get("failed") for start in given.started)',
+        f"{UNITS}/operations/test_steps_back.py", "",
+    ),
     "a_lost_answer_stays_unknown_when_the_store_is_asked_again": Guard(
         "operations/coordinator.py", "{**came, **lost}", f"{UNITS}/operations/test_coordinator.py", "came",
     ),

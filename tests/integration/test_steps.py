@@ -253,6 +253,12 @@ def test_a_hook_that_fails_on_the_first_node_keeps_no_other_down_and_fails_the_l
     assert on_record(world, "unfinished") == (True,)
 
 
+def test_nor_does_a_first_node_that_is_lost(world):
+    run = begun(world, "migrate", "restart_first")
+    assert not run.take("restart_first", started=[{"unreachable": True}]).get("failed")
+    assert assert_refuses(run, "report", "node-lost")["step"] == "restart_first"
+
+
 def test_a_client_that_may_migrate_itself_is_on_record_and_its_invalidation_is_waited_for(world):
     run = begun(world, "automated", "migrated")
     assert run.given["read_back"]["first_handover"]["ts"] == str(V)
@@ -464,7 +470,12 @@ def test_it_does_so_too_if_timelock_goes_away_before_that_start(world, has_serve
 
 @pytest.mark.parametrize(
     ("node", "code"),
-    [({"up_for": 30}, None), ({"up_for": 3}, "node-unhealthy"), ({"state": "down"}, "node-unhealthy"), (None, "node-lost")],
+    [
+        ({"up_for": 30}, None),
+        ({"up_for": 3}, "node-unhealthy"),
+        ({"state": "down"}, "node-unhealthy"),
+        (None, "node-lost"),
+    ],
 )
 def test_no_second_wave_begins_unless_every_node_of_the_first_has_stayed_up(world, node, code):
     run = Run(world, "migrate")

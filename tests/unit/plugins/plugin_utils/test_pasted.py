@@ -32,7 +32,8 @@ def test_the_command_that_status_names_has_hosts_and_what_is_on_record_as_they_a
     def pasted(**record: str) -> list[str]:
         store = fleets.invalidated(record=fleets.record(**record))
         settings = fleets.settings(playing=[name])
-        plan = plan_fleet([fleets.node(1, name=name)], {"orders": store}, fleets.TIMELOCK, settings)
+        held = {**fleets.nodes("held timelock")[0], "name": name}
+        plan = plan_fleet([held], {"orders": store}, {"refusals": [], "namespaces": ["orders"]}, settings)
         return arguments(typed(fleet_status(plan)["services"]["orders"]["then"], {}))[2:]
 
     assert pasted(direction="reverse") == limit(name)

@@ -51,7 +51,9 @@ def step(clock, answers, patience=60.0, takes=0.0):
         ([LOST, AWAY], LOST),
     ],
 )
-def test_a_store_is_asked_until_it_answers_and_a_lost_answer_stays_unknown_unless_the_effect_is_seen(clock, answers, came):
+def test_a_store_is_asked_until_it_answers_and_a_lost_answer_stays_unknown_unless_the_effect_is_seen(
+    clock, answers, came
+):
     assert step(clock, answers)("timestamp_invalidate", may_fail=True) == came
 
 

@@ -332,7 +332,12 @@ def test_a_service_counts_as_put_back_only_when_every_node_is():
     stops = [{"changed": True}, {"failed": True, "held": True}]
     left = check("left", way="back", nodes=["a", "b"], results=[{"changed": True}, {"skipped": True}], stops=stops)
     assert not left["as_it_was"] and "except b: the file that it had is not for TimeLock" in left["words"]
-    ending = {"failed": True, "code": "node-still-running", "found": "Process 7 of a is alive.", "do": "Wait, then run again."}
+    ending = {
+        "failed": True,
+        "code": "node-still-running",
+        "found": "Process 7 of a is alive.",
+        "do": "Wait, then run again.",
+    }
     words = check("left", way="back", playbook="repair.yml", nodes=["a"], results=[ending])["words"]
     assert words == "put back, except a: Process 7 of a is alive. Wait"
     shut_out = check("left", way="shut_out")

@@ -21,7 +21,8 @@ SKIPPED = {"skipped": True}
 
 def prepared(seen=NODES, **plan):
     """The variables of a coordinator whose nodes are staged."""
-    plan = {"todo": "migrate", "resuming": False, "proofs": {node: {"sessions": True} for node in NODES}, **plan}
+    shown = {node: {"sessions": True} for node in NODES}
+    plan = {"todo": "migrate", "fence": None, "resuming": False, "proofs": shown, **plan}
     return {
         "timelock_now": {"services": {"orders": {"nodes": NODES, "nodes_to_stop": NODES, **plan}}},
         "timelock_lock": {"epoch": 3, "holder": {"user": "ops", "host": "controller"}},

@@ -157,6 +157,7 @@ def test_a_rename_comes_back_once_if_its_first_node_has_the_new_name_and_fails(s
         ("node-unhealthy", [UNHEALTHY, SKIPPED], False, False),
         ("node-unhealthy", [UNHEALTHY, {"unreachable": True}], False, False),
         ("node-unhealthy", [UNHEALTHY, {"failed": True, "code": "node-still-running"}], False, False),
+        ("node-not-on-timelock", [SERVES, SERVES], False, False),
         ("hook-failed", [SERVES, SERVES], False, False),
     ],
 )

@@ -167,7 +167,10 @@ def test_the_last_screen_has_the_state_the_cause_and_the_commands_and_the_report
     cause = probe(cause={"line": "OutOfMemoryError", "evidence": "at Main.java:1"})
     told = ended(DONE, read(("timelock down seen",) * 3, {**MIGRATED, "sessions": []}, spoil=cause))
     screen = [line.strip() for line in told["last_screen"]]
-    assert screen[1:3] == ["Nodes: orders-1, orders-2, orders-3: down.", "Cause (node-unhealthy): orders-2: OutOfMemoryError"]
+    assert screen[1:3] == [
+        "Nodes: orders-1, orders-2, orders-3: down.",
+        "Cause (node-unhealthy): orders-2: OutOfMemoryError",
+    ]
     assert (screen[-3], screen[-1]) == (f"server_list.yml {LIMIT}", f"reverse.yml {LIMIT}")
     end = told["services"]["orders"]
     assert (end["command"], end["evidence"]) == (screen[-3], {"orders-2": "at Main.java:1"})

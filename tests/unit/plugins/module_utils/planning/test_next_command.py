@@ -60,7 +60,10 @@ def settings_of(command):
         "rehearse.yml": {"rehearsal": "rolling" if given.get("rehearse_rolling") == "true" else "whole"},
         "server_list.yml": {"direction": "new list"},
         "rename_namespace.yml": {"direction": "rename", "rename_to": given.get("rename_to")},
-        "reverse.yml": {"direction": "reverse", "highest_issued": given.get("lost") and given.get("highest_issued", "")},
+        "reverse.yml": {
+            "direction": "reverse",
+            "highest_issued": given.get("lost") and given.get("highest_issued", ""),
+        },
     }[playbook]
 
 
@@ -87,7 +90,7 @@ STATES = {
     "one migrated node is down": (((*SERVING[:2], DEAD[0]), fleets.invalidated, ENDED), {"then": START}),
     "all migrated nodes are down": ((DEAD, fleets.invalidated, ENDED), {"then": START, "otherwise": REVERSE}),
     "rolling back": ((("held timelock",) * 3, fleets.invalidated, {"direction": "reverse"}), {"then": REVERSE}),
-    "a rollback was put back": ((SERVING, fleets.invalidated, {**PUT_BACK, "direction": "reverse"}), {"again": REVERSE}),
+    "rollback put back": ((SERVING, fleets.invalidated, {**PUT_BACK, "direction": "reverse"}), {"again": REVERSE}),
     "half renamed": ((HALF_RENAMED, fleets.invalidated, RENAMING), {"then": TO_SHOP, "otherwise": TO_ORDERS}),
     "half renamed back": ((HALF_RENAMED, fleets.invalidated, RENAMING_BACK), {"then": TO_ORDERS}),
     "renamed back": ((SERVING, fleets.invalidated, {**RENAMING_BACK, **ENDED}), {"again": TO_SHOP}),
@@ -114,7 +117,9 @@ def test_a_stopped_node_of_an_embedded_service_is_started_by_hand_unless_more_is
     assert (status["start"], status["then"]) == ({"orders-2": "systemctl start orders"}, None)
     older_copy = {**PUT_BACK, "numbers": {"bound": "9000000"}}
     assert status_of(plan(states, fleets.store, older_copy))["start"] == {}
-    assert status_of(plan(states, lambda record: fleets.store(code="bound-out-of-range", reason="Huge.")))["start"] == {}
+    assert (
+        status_of(plan(states, lambda record: fleets.store(code="bound-out-of-range", reason="Huge.")))["start"] == {}
+    )
     assert status_of(plan(states, fleets.invalidated, ENDED))["start"] == {}
 
 
@@ -137,7 +142,9 @@ def test_while_the_store_is_away_the_held_nodes_tell_which_playbook_goes_on(play
     ],
 )
 @pytest.mark.parametrize("command", [REVERSE, TO_SHOP])
-def test_a_node_that_does_not_serve_is_no_obstacle_if_its_process_and_session_were_seen(command, node, at_store, refused):
+def test_a_node_that_does_not_serve_is_no_obstacle_if_its_process_and_session_were_seen(
+    command, node, at_store, refused
+):
     state = (*SERVING[:2], node), fleets.invalidated, {**ENDED, "sessions_seen": at_store, "rename_to": "shop"}
     assert codes(plan(*state, **settings_of(command))) == refused
     assert codes(plan(*state, **settings_of(command), accept_unproven="looked")) == []
@@ -165,7 +172,11 @@ def test_a_rename_back_leaves_the_new_namespace_with_all_nodes_stopped():
 
 @pytest.mark.parametrize(
     ("states", "record", "target"),
-    [(("held timelock",) * 3, RENAMING, "orders"), (HALF_RENAMED, RENAMING_BACK, "shop"), (HALF_RENAMED, RENAMING, "x")],
+    [
+        (("held timelock",) * 3, RENAMING, "orders"),
+        (HALF_RENAMED, RENAMING_BACK, "shop"),
+        (HALF_RENAMED, RENAMING, "x"),
+    ],
 )
 def test_no_namespace_is_left_that_may_be_below_the_other_one(states, record, target):
     assert "rename-unfinished" in codes(plan(states, record=record, direction="rename", rename_to=target))

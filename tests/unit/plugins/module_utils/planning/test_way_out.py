@@ -28,11 +28,24 @@ def test_advice_loses_its_guess_at_the_next_run(advice, left):
     assert remedy(advice) == left
 
 
-def test_what_is_left_of_each_codes_advice_is_sentences_that_name_no_playbook_to_run():
+@pytest.mark.parametrize(
+    "advice",
+    [
+        "If it has died, run the playbook again with -e timelock_take_over_run=RUN.",
+        "If the inventory is right, run server_list.yml; if not, correct it.",
+        "Run the playbook again. If that fails too, move fewer services at once.",
+    ],
+)
+def test_advice_stays_whole_if_it_says_more_than_the_planners_command(advice):
+    assert remedy(advice) == advice
+
+
+def test_what_is_left_of_each_codes_advice_is_whole_sentences_with_all_its_variables():
     for code, one in CODES.items():
         left = remedy(one.do)
-        assert not left or (left.endswith(".") and not re.search(r"\b(and|then|Then|or)\.|[,:;]\.", left)), code
-        assert not re.search(r"[Rr]un \w+\.yml", left), code
+        assert not left or (left.endswith(".") and not re.search(r"( and|, then|Then|[,:;])\.( |$)", left)), code
+        assert not re.search(r"[Rr]un (the playbook |\w+\.yml )?again\.$", left), code
+        assert re.findall(r"timelock_\w+", left) == re.findall(r"timelock_\w+", one.do), code
 
 
 def test_a_long_cause_is_cut_after_a_sentence_if_it_has_one():
