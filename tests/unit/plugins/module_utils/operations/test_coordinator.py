@@ -33,6 +33,7 @@ def clock(monkeypatch):
 
 def step(clock, answers, patience=60.0, takes=0.0):
     """A step whose modules give the ``answers`` in turn, the last one for ever, and each ``takes`` some seconds."""
+    answers = list(answers)
 
     def run(_module, _arguments, _step):
         clock.sleep(takes)

@@ -21,6 +21,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import CO
         ("Stop it. Then run what status.yml names.", "Stop it."),
         ("Bring it back, and run again. If it is gone, replace it.", "Bring it back. If it is gone, replace it."),
         ("Run again.", ""),
+        ("Use ALTER ROLE ... LOGIN; then run again.", "Use ALTER ROLE ... LOGIN."),
         ("See which run holds it.", "See which run holds it."),
     ],
 )
