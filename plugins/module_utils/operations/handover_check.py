@@ -40,7 +40,7 @@ def _nodes(_plan: ServicePlan, params: dict) -> dict:
 def _uses_bound(plan: ServicePlan, params: dict) -> dict:
     found = _nodes(plan, params)
     if params["store"] is not None:
-        reverse_checks.require_use(params["nodes"][0], params["store"], params["expected"])
+        reverse_checks.require_use(params["nodes"][0], params["store"], int(params["expected"]["bound"]))
     return found
 
 

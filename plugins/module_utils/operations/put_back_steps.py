@@ -134,7 +134,9 @@ def _all_are_switched(given: Given) -> bool:
 
     Such a rename is over. That lets a node be started, or the service be rolled back, without another rename.
     """
-    return given.failure.code in _NOT_SERVING and all(
+    # If no start has failed, the new namespace does not move: the nodes may still use the old one.
+    lacks_health = given.failure.code in _NOT_SERVING and any(start.get("failed") for start in given.started)
+    return lacks_health and all(
         start.get("code") in _NOT_SERVING if start.get("failed") else start.get("proof") or start.get("fresh_timestamp")
         for start in given.started
     )

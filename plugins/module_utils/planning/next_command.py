@@ -88,7 +88,7 @@ def _wanted(service: Service, is_only: bool) -> Call | None:
         return _rehearsal(service, record.get("rehearsal"))
     # --limit lets an unfinished run finish even if other services are refused.
     alone = f" {limit}" if record.unfinished and not is_only else ""
-    if repair_of(service):
+    if repair_of(service) or (record.unfinished and record.get("repair")):
         return Call(f"repair.yml{alone}", repair=True)
     if service.done:
         return _new_list(service) if any(node.is_down for node in service.nodes) else None

@@ -19,9 +19,12 @@ _CAUSES = 2
 _CAUSE_LENGTH = 240
 
 _NAMES_A_RUN = re.compile(
-    r"(?:[,:]? (?:and |then )*|^(?:Then )?)[Rr]un (?:the playbook again|again|\w+\.yml|what status\.yml)\b.*"
+    r"(?:[,:;]? (?:and |then )*|^(?:Then )?)[Rr]un (?:the playbook again|again|\w+\.yml|what status\.yml)\b.*"
 )
 """The end of a sentence of advice, from where it says which playbook to run."""
+
+_SAYS_MORE = re.compile(r"timelock_|runbook|\w; |, then \w+\.yml")
+"""What such an end has if it gives an option, a page or a second way, which no printed command replaces."""
 
 
 class Instruction(NamedTuple):
@@ -70,5 +73,13 @@ def shortened(found: str) -> str:
 
 def remedy(advice: str) -> str:
     """A refusal's ``advice`` without its guess at the next run. Only the planner knows which one is accepted."""
-    kept = (_NAMES_A_RUN.sub("", sentence).rstrip(".") for sentence in re.split(r"(?<=\.) (?=[A-Z])", advice))
+    sentences = re.split(r"(?<=[^.]\.) (?=[A-Z])", advice)
+    # The rest of the advice builds on a first sentence that only names the run.
+    if len(sentences) > 1 and _NAMES_A_RUN.match(sentences[0]):
+        return advice
+    kept = (_NAMES_A_RUN.sub(_unless_it_says_more, sentence).rstrip(".") for sentence in sentences)
     return " ".join(f"{sentence}." for sentence in kept if sentence)
+
+
+def _unless_it_says_more(end: re.Match) -> str:
+    return end[0] if _SAYS_MORE.search(end[0]) else ""
