@@ -10,7 +10,7 @@ from collections.abc import Iterable, Sequence
 from itertools import zip_longest
 from typing import NamedTuple
 
-from ..planning.next_command import PUT_BACK
+from ..planning.facts import WAS_PUT_BACK
 from ..planning.way_out import remedy
 from ..printable import printable
 from .step_records import Result
@@ -46,7 +46,7 @@ def left(way: str, nodes: Sequence[str], stops: Sequence[Result], results: Seque
     returns: Iterable[tuple] = zip_longest(nodes, results, stops, fillvalue={})
     failed = [f"{node}: {why}" for node, result, stop in returns if (why := _not_put_back(result, stop))]
     undone = [one for one in map(hook_undone, nodes, (result or _LOST for result in results)) if one]
-    words = PUT_BACK + (f", except {'; '.join(failed)}" if failed else "")
+    words = WAS_PUT_BACK + (f", except {'; '.join(failed)}" if failed else "")
     if undone:
         words += f"{'. And' if failed else ', but'} atlasdb_after_start_tasks failed on {'; '.join(undone)}"
         words += ": do by hand what they do"

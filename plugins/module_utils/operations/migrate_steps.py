@@ -75,6 +75,7 @@ def _intent(known: Known) -> Result:
         "nodes": plan.nodes,
         "identity": plan.identity,
         "sessions_seen": plan.sessions_seen,
+        "sessions_recalled": plan.sessions_recalled,
         "pooler": plan.view.get("pooler"),
         "fence": plan.fence,
         "own_migration": plan.own_begun,

@@ -113,9 +113,7 @@ def _session_rules(settings: Mapping, plan: Mapping, seen: Sequence[str]) -> dic
     # On the store's hosts, a forgotten client at the address of another service counts as that service.
     kind, pooled = settings["view"]["kind"], settings["view"].get("pooler", {}).get("idle")
     shows_all = (kind == STORE and not pooled) or (kind == HOSTS and not settings["other_clients"])
-    # The way to the store may have changed since a finished run saw the nodes there.
-    is_shown = plan["resuming"] or any(proof["sessions"] for proof in plan["proofs"].values())
-    may_miss_clients = all_are_down and not (all_were_seen and shows_all and is_shown)
+    may_miss_clients = all_are_down and not (all_were_seen and shows_all and not plan.get("sessions_recalled"))
     return {
         "all_are_down": all_are_down,
         "all_were_seen": all_were_seen,

@@ -41,6 +41,7 @@ class ServicePlan(NamedTuple):
     view: Result = NOTHING
     in_the_way: Mapping[str, Sequence[Result]] = NOTHING
     sessions_seen: Sequence[str] = ()
+    sessions_recalled: bool = False
     fence: Result | None = None
     resuming: bool = False
     own_begun: bool = False
@@ -183,6 +184,7 @@ class Seen:
     as_it_was = False
     words = ""
     serving: None = None
+    """Earlier releases returned this key. Only the last reading says which nodes serve."""
     untried: Sequence[Result] = ()
     hooks_undone: Sequence[str] = ()
     code: str | None = None

@@ -48,6 +48,9 @@ REVERSED = "reversed"
 REHEARSED = "rehearsed"
 """How a run ended, as the record has it."""
 
+WAS_PUT_BACK = "put back"
+"""How the outcome on record begins if a run has failed, and has given the nodes their previous files."""
+
 
 _START_SECONDS = 120.0
 """A node that still does not serve this long after its start no longer counts as starting."""

@@ -20,6 +20,9 @@ ToType = Callable[[str, str], List[str]]
 LINES = 21
 """A terminal has 24 lines, of which the report's path and the prompt need some."""
 
+_COMMANDS = 6
+"""Only nodes that are started by hand, each in its own way, have more. status.yml lists them all."""
+
 
 def untyped(do: str, purpose: str) -> list[str]:
     """The default for callers that do not know how the playbook was invoked."""
@@ -74,7 +77,7 @@ def lines_of(failed: Failed, to_type: ToType) -> list[str]:
     """The lines on one service. A command has a line of its own, so that it can be copied."""
     lines = [failed.headline, *(f"  {line}" for line in failed.details)]
     # A service that only waits for another one has no command of its own.
-    for purpose, do in failed.instructions if failed.urgency else ():
+    for purpose, do in failed.instructions[:_COMMANDS] if failed.urgency else ():
         when, command = to_type(do, purpose)
         lines += [f"  {when}", f"    {command}"]
     return [printable(line) for line in lines]

@@ -14,16 +14,13 @@ from typing import Any, NamedTuple
 from ..bound import ACTIVE, LARGEST_BOUND
 from ..printable import limit_to
 from ..refusal import Refusal
-from .facts import EMBEDDED_MODES, HELD, MIGRATE, MOVES, NEW_LIST, RENAME, REVERSE, ROLLING, WHOLE, Service
+from .facts import EMBEDDED_MODES, HELD, MIGRATE, MOVES, NEW_LIST, RENAME, REVERSE, ROLLING, WAS_PUT_BACK, WHOLE, Service
 from .manual_migration import repair_of
 from .node_checks import DOWN
 from .service import plan_service
 
 NUMBER = "NUMBER"
 """Stands in a command for the number that only the operator can name for a lost TimeLock."""
-
-PUT_BACK = "put back"
-"""How the outcome on record begins if a run has failed, and has left the service as it was."""
 
 
 class Next(NamedTuple):
@@ -83,7 +80,7 @@ def _wanted(service: Service, is_only: bool) -> Call | None:
         return _rollback(service, None if is_back else record.get("highest_issued"))
     if record.began == RENAME:
         return _rename(service, record.get("rename_to"))
-    was_put_back = str(record.get("outcome")).startswith(PUT_BACK)
+    was_put_back = str(record.get("outcome")).startswith(WAS_PUT_BACK)
     if record.get("rehearsal") and service.state == ACTIVE and (record.unfinished or was_put_back):
         return _rehearsal(service, record.get("rehearsal"))
     # --limit lets an unfinished run finish even if other services are refused.
@@ -102,7 +99,7 @@ def _given_up(service: Service) -> Iterator[Call]:
         yield _new_list(service)
     elif record.get("renames_back"):
         yield _rename(service, record.get("renamed_from"))
-    elif str(record.get("outcome")).startswith(PUT_BACK) and record.get("direction") in (REVERSE, RENAME):
+    elif str(record.get("outcome")).startswith(WAS_PUT_BACK) and record.get("direction") in (REVERSE, RENAME):
         yield _rollback(service) if record.get("direction") == REVERSE else _rename(service, record.get("rename_to"))
 
 

@@ -78,10 +78,15 @@ def states_of(plan: Mapping[str, Any]) -> dict[str, NodeState]:
 
 def in_words(states: Mapping[str, NodeState]) -> str:
     """The nodes, grouped by their state: ``orders-1: down; orders-2, orders-3: serving``."""
+    return "; ".join(f"{nodes}: {words}" for words, nodes in alike({node: one.words for node, one in states.items()}))
+
+
+def alike(texts: Mapping[str, str]) -> list[tuple[str, str]]:
+    """Each of the nodes' ``texts`` once, with the nodes that have it."""
     groups: dict[str, list[str]] = {}
-    for node, state in states.items():
-        groups.setdefault(state.words, []).append(node)
-    return "; ".join(f"{some_of(nodes)}: {words}" for words, nodes in groups.items())
+    for node, text in texts.items():
+        groups.setdefault(text, []).append(node)
+    return [(text, some_of(nodes)) for text, nodes in groups.items()]
 
 
 def some_of(names: list[str]) -> str:

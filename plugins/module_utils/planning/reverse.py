@@ -169,6 +169,11 @@ def _can_tell(service: Service) -> list:
     if namespace not in service.timelock.namespaces:
         found = f"TimeLock has no namespace {namespace}, so it cannot tell the last timestamp that it issued there."
         return [Refusal("reverse-timelock-lost", found)]
+    named = service.record.get("highest_issued") if service.record.began == REVERSE else None
+    fresh = service.fresh_timestamp
+    if named and fresh is not None and fresh <= int(named) and not (service.live or service.record.get("highest_proved")):
+        found = f"TimeLock is back with the timestamp {fresh}, but timelock_highest_issued was {named}."
+        return [Refusal("reverse-timelock-lost", found, _BRING_IT_ABOVE)]
     wrong = timelock_checks.behind_store(service)
     if wrong and wrong.code == "timelock-behind-backup":
         return [Refusal("reverse-timelock-lost", wrong.found)]
@@ -213,6 +218,7 @@ _ASK_IT = (
     "Leave out timelock_lost. If TimeLock has lost data, bring it above your number first: see 'TimeLock is"
     " lost' in the runbook."
 )
+_BRING_IT_ABOVE = "It may have lost data. Bring it above that number: see 'TimeLock is lost' in the runbook."
 _AS_STATUS_SAYS = (
     "Do not roll back from this state: nodes on TimeLock may be right, and the store wrong. Do first what status.yml"
     " names."

@@ -115,6 +115,7 @@ def _seen(service: Service) -> dict:
         },
         "proofs": session_visibility.seen_by(service),
         "sessions_seen": session_visibility.sessions_seen(service),
+        "sessions_recalled": session_visibility.are_recalled(service),
         "view": store.get("view"),
         "known_clients": session_visibility.known_clients(service),
         "digests": {node.name: node.look.get("digest") for node in service.nodes},

@@ -325,6 +325,12 @@ def sessions_seen(service: Service) -> list:
     return [name for name in service.names if name in now or name in earlier]
 
 
+def are_recalled(service: Service) -> bool:
+    """Whether only a finished run has seen sessions of the nodes. Their way to the store may have changed since."""
+    is_seen_now = any(proof["sessions"] for proof in seen_by(service).values())
+    return not is_seen_now and (not service.record.unfinished or bool(service.record.get("sessions_recalled")))
+
+
 _WITHOUT = "timelock_accept_unproven takes the reason for going without; a forgotten node may then go unnoticed."
 _IDENTIFY = (
     "Fix what the plan says of {0}. Where --limit leaves it out, make a plan of all services (plan.yml with"

@@ -124,7 +124,7 @@ def replication(service: Service, course: Course) -> list:
         if concerned and finding.code and not deferred:
             said.append(Refusal(finding.code, finding.found, finding.do))
         elif concerned or finding.concerns == THE_STORE:
-            before = "do this first, or an automatic rollback harms the replication. " if direction == MIGRATE else ""
+            before = "a failed start rolls back by itself, so see to this first. " if direction == MIGRATE else ""
             said.append(printable(f"{before if of_way_back else ''}{finding.found} {finding.do}"))
     return said
 

@@ -26,9 +26,9 @@ from .facts import (
     RENAMED,
     REVERSE,
     REVERSED,
+    WAS_PUT_BACK,
 )
 from .last_screen import Failed, ToType, last_screen, lines_of, untyped
-from .next_command import PUT_BACK
 from .node_state import SERVING, UNKNOWN, availability, in_words, states_of
 from .status import CommandFor, no_command, status_of, trouble
 from .steadiness import unsteady, watched_for
@@ -169,8 +169,8 @@ def _confirmed(service: dict, voice: dict, end: dict, now: dict | None, steady_s
         return {"watched_seconds": watched_for(now, voice, steady_seconds)}
     if not wrong and end["turned_back"]:
         return {"left": f"{end['left']}: the service serves as before"}
-    if not wrong and (voice.get("timelock_left") or {}).get("as_it_was") and end["left"].startswith(PUT_BACK):
-        return {"left": f"{PUT_BACK}: the service runs as before{end['left'][len(PUT_BACK) :]}"}
+    if not wrong and (voice.get("timelock_left") or {}).get("as_it_was") and end["left"].startswith(WAS_PUT_BACK):
+        return {"left": f"{WAS_PUT_BACK}: the service runs as before{end['left'][len(WAS_PUT_BACK) :]}"}
     return {}
 
 

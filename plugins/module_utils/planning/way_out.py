@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from typing import Any, NamedTuple
 
 from .next_command import NUMBER
-from .node_state import NodeState, some_of
+from .node_state import NodeState, alike
 
 STATUS = "status.yml"
 
@@ -37,7 +37,7 @@ class Instruction(NamedTuple):
 def instructions(status: Mapping[str, Any], after_failure: bool) -> list[Instruction]:
     """What to type for a service with this ``status``. The first is the one to try first."""
     if status["start"]:
-        return [Instruction(f"To start {node}, on its host", command) for node, command in status["start"].items()]
+        return [Instruction(f"On the host of {nodes}", command) for command, nodes in alike(status["start"])]
     purpose = "When that is fixed" if status["first"] or after_failure else "To go on"
     if status["again"] and not status["first"]:
         return [Instruction(purpose if after_failure else "Its last run has failed. To try again", status["again"])]
@@ -56,11 +56,8 @@ def _purpose_of(fallback: str) -> str:
 
 def causes(states: Mapping[str, NodeState]) -> list[str]:
     """What the logs say of the nodes that do not serve, in a line or two."""
-    nodes: dict[str, list[str]] = {}
-    for node, state in states.items():
-        if state.cause:
-            nodes.setdefault(state.cause, []).append(node)
-    return [shortened(f"{some_of(names)}: {cause}") for cause, names in list(nodes.items())[:_CAUSES]]
+    found = alike({node: state.cause for node, state in states.items() if state.cause})
+    return [shortened(f"{nodes}: {cause}") for cause, nodes in found[:_CAUSES]]
 
 
 def shortened(found: str) -> str:

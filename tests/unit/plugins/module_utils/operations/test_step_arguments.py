@@ -21,8 +21,7 @@ SKIPPED = {"skipped": True}
 
 def prepared(seen=NODES, **plan):
     """The variables of a coordinator whose nodes are staged."""
-    shown = {node: {"sessions": True} for node in NODES}
-    plan = {"todo": "migrate", "fence": None, "resuming": False, "proofs": shown, **plan}
+    plan = {"todo": "migrate", "fence": None, "resuming": False, **plan}
     return {
         "timelock_now": {"services": {"orders": {"nodes": NODES, "nodes_to_stop": NODES, **plan}}},
         "timelock_lock": {"epoch": 3, "holder": {"user": "ops", "host": "controller"}},
@@ -46,7 +45,7 @@ def test_an_idle_client_is_waited_for_unless_the_store_shows_every_client(settin
 
 
 def test_it_is_waited_for_too_if_only_a_finished_run_has_seen_the_nodes_at_the_store():
-    all_down = prepared(proofs={node: {"sessions": False} for node in NODES})
+    all_down = prepared(sessions_recalled=True)
     assert known_so_far(SETTINGS, [all_down, {}, {}])["quiet_wait"] == 70
 
 

@@ -34,8 +34,8 @@ def test_status_and_verdict_name_the_playbook_that_starts_a_migrated_service():
 
 
 def test_status_names_the_start_command_of_an_embedded_service():
-    start = [f"orders: To start orders-{number}, on its host, type: systemctl start orders" for number in (1, 2)]
-    assert fleet_status(plan("leader"))["lines"][-3:] == ["orders: orders-1, orders-2: down.", *start]
+    start = "orders: On the host of orders-1, orders-2, type: systemctl start orders"
+    assert fleet_status(plan("leader"))["lines"][-2:] == ["orders: orders-1, orders-2: down.", start]
 
 
 def test_a_service_is_not_called_down_while_a_node_serves_or_may():

@@ -18,7 +18,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface 
 )
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
-BEFOREHAND = "do this first, or an automatic rollback harms the replication."
+BEFOREHAND = "a failed start rolls back by itself, so see to this first."
 FINDINGS = [
     Finding(ANY_RUN, "Any.", "Do.", "kvs-standby-away"),
     Finding(WAY_BACK, "Back.", "Do.", "kvs-published"),

@@ -279,6 +279,21 @@ def test_status_names_the_number_that_was_said_of_a_lost_timelock_unless_that_is
         assert status["services"]["orders"]["do"] == f"reverse.yml --limit orders-1,orders-2,orders-3{options}"
 
 
+@pytest.mark.parametrize(("fresh", "refused"), [(8_000_000, ["reverse-timelock-lost"]), (9_000_001, [])])
+def test_a_timelock_that_is_back_must_be_above_the_number_that_was_named_for_it(fresh, refused):
+    begun = {**BEGUN, "highest_issued": "9000000"}
+    assert codes(plan(nodes("held", "held", "held"), MIGRATED, begun, fresh=fresh)) == refused
+
+
+@pytest.mark.parametrize(
+    ("record", "recalled"),
+    [({"unfinished": False, "holder": None}, True), ({**BEGUN, "sessions_recalled": True}, True), (BEGUN, False)],
+)
+def test_that_only_a_finished_run_has_seen_the_sessions_is_still_known_when_the_rollback_is_resumed(record, recalled):
+    down = [fleets.node(number, look=fleets.look(number, "timelock", running=False)) for number in (1, 2, 3)]
+    assert plan(down, MIGRATED, fleets.record(**record))[1]["sessions_recalled"] == recalled
+
+
 @pytest.mark.parametrize(("there", "alarming"), [(("held", "held", "held"), []), (("held", "timelock"), ["orders"])])
 def test_it_does_so_too_where_a_new_timelock_answers_in_place_of_the_lost_one(there, alarming):
     """Which is an alarm only where a node runs that would take timestamps of it."""
