@@ -163,7 +163,9 @@ class Draw(NamedTuple):
             common["timelock_server_urls"] = services.lab.timelock.urls[1:]
         own = behind_ssh(folder / "lost") if self.fault is connection_is_lost else {}
         for hook in ("before_stop", "after_start") if self.fault.__name__.startswith("hook") else ():
-            (folder / f"{hook}.yml").write_text(f"- ansible.builtin.fail:\n  when: \"'{folder}/{hook}.fails' is file\"\n")
+            (folder / f"{hook}.yml").write_text(
+                f"- ansible.builtin.fail:\n  when: \"'{folder}/{hook}.fails' is file\"\n"
+            )
             own[f"atlasdb_{hook}_tasks"] = str(folder / f"{hook}.yml")
 
         def change(everything: dict) -> None:

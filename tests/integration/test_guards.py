@@ -569,7 +569,8 @@ GUARDS = {
         "operations/coordinator.py", "{**came, **lost}", f"{UNITS}/operations/test_coordinator.py", "came",
     ),
     "an_idle_client_is_waited_for_if_no_node_shows_the_way_to_the_store": Guard(
-        "operations/step_arguments.py", ' and not plan.get("sessions_recalled")', f"{UNITS}/operations/test_step_arguments.py", "",
+        "operations/step_arguments.py", ' and not plan.get("sessions_recalled")',
+        f"{UNITS}/operations/test_step_arguments.py", "",
     ),
     "a_client_that_did_not_migrate_is_invalidated_for": Guard(
         "operations/put_back_steps.py", "invalidate(do, given._replace(known=known, forwarded=Seen.of(fresh)), seen)",

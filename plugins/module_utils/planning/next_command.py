@@ -14,7 +14,19 @@ from typing import Any, NamedTuple
 from ..bound import ACTIVE, LARGEST_BOUND
 from ..printable import limit_to
 from ..refusal import Refusal
-from .facts import EMBEDDED_MODES, HELD, MIGRATE, MOVES, NEW_LIST, RENAME, REVERSE, ROLLING, WAS_PUT_BACK, WHOLE, Service
+from .facts import (
+    EMBEDDED_MODES,
+    HELD,
+    MIGRATE,
+    MOVES,
+    NEW_LIST,
+    RENAME,
+    REVERSE,
+    ROLLING,
+    WAS_PUT_BACK,
+    WHOLE,
+    Service,
+)
 from .manual_migration import repair_of
 from .node_checks import DOWN
 from .service import plan_service

@@ -171,7 +171,12 @@ def _can_tell(service: Service) -> list:
         return [Refusal("reverse-timelock-lost", found)]
     named = service.record.get("highest_issued") if service.record.began == REVERSE else None
     fresh = service.fresh_timestamp
-    if named and fresh is not None and fresh <= int(named) and not (service.live or service.record.get("highest_proved")):
+    if (
+        named
+        and fresh is not None
+        and fresh <= int(named)
+        and not (service.live or service.record.get("highest_proved"))
+    ):
         found = f"TimeLock is back with the timestamp {fresh}, but timelock_highest_issued was {named}."
         return [Refusal("reverse-timelock-lost", found, _BRING_IT_ABOVE)]
     wrong = timelock_checks.behind_store(service)
