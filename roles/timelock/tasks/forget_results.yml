@@ -7,7 +7,8 @@
   ansible.builtin.set_fact:
     timelock_has_turned: true
     timelock_settings: >-
-      {{ timelock_settings | combine({} if timelock_renaming else {'direction': 'reverse', 'playbook': 'reverse.yml'}) }}
+      {{ timelock_settings
+         | combine({} if timelock_renaming else {'direction': 'reverse', 'playbook': 'reverse.yml'}) }}
     timelock_lock: {}
     timelock_intent: {}
     timelock_staged: {}

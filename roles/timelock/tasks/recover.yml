@@ -9,7 +9,8 @@
 
 - name: Keep what went wrong, since no node serves where the service was to go
   ansible.builtin.set_fact:
-    timelock_given_up: "{{ {'failure': timelock_failure, 'ts': timelock_bound.ts} if timelock_is_coordinator else none }}"
+    timelock_given_up: >-
+      {{ {'failure': timelock_failure, 'ts': timelock_bound.ts} if timelock_is_coordinator else none }}
     timelock_steps: "{{ ('rename back' if timelock_renaming else 'turn back') | atlasdb.timelock.handover_steps }}"
     timelock_has_failed: false
     timelock_failure:
