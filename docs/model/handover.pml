@@ -14,6 +14,11 @@
  * TURNS_BACK              a migration whose first node does not serve takes the way back
  * CORRECTED               a migration holds switched nodes again, and gives them files from a corrected inventory
  * FORGOTTEN               a client that no inventory names may be on TimeLock, without a session that is seen
+ * DIES                    any node dies at any moment, also where that changes nothing for the others
+ * TOGETHER                a rollback starts all nodes, of which any may fail; a later one goes on with the live bound
+ * AWAY                    TimeLock is away at the read back, and a rollback may do without it
+ * UNDONE                  once, somebody gives a held node its kept file back, so that it can be started
+ * REPEATS                 the store is away at the invalidation, which is then repeated
  * SKIPS                   the user skips steps (--start-at-task, --tags)
  * BLOCKS                  blocks of timestamps taken of a bound while it is live, at most
  * AHEAD                   how far TimeLock's clients get above the backup, at most
@@ -53,6 +58,9 @@ byte holder = NOBODY;
 bool reversing = false;         /* on record: a way back began, and did not end */
 bool own = false;               /* on record: a node was started to migrate itself */
 bool blind = false;             /* the probe of processes looks at the wrong unit, and sees nobody */
+bool switched = false;          /* on a node: a run has given it a file for TimeLock */
+bool undone = false;            /* node 1 has got its kept file back since a run last came to hold it */
+bool meddled = false;           /* that has happened */
 
 /*
  * Conditional writes to the store, as Cassandra makes them: what was sent applies now, late, twice or never, if the
@@ -74,9 +82,16 @@ inline issue(number) {
     issued = number
 }
 
+/* Nothing keeps a node down whose hold was undone. It counts once it has a block. */
+#ifdef UNDONE
+#define ON_EMBEDDED     (leader != NOBODY && process[leader] == embedded)
+#else
+#define ON_EMBEDDED     runs(embedded)
+#endif
+
 inline check() {
     assert(!(store == invalidated && counter < bound && (runs(embedded) || runs(timelock))));   /* 2 */
-    assert(!(runs(embedded) && runs(timelock)))                                                 /* 3 */
+    assert(!(ON_EMBEDDED && runs(timelock)))                                                    /* 3 */
 }
 
 /* ---- The service, and what it talks to. ---- */
@@ -93,6 +108,9 @@ inline end_process(n) {
 inline begin_process(n) {
     if
     :: config[n] == old -> process[n] = embedded
+#ifdef TOGETHER
+    :: config[n] != old && store == live && reversing       /* the store is not open yet, and its migration refuses */
+#endif
     :: else ->
         if
         :: store == live -> store = invalidated; counter = (counter < bound -> bound : counter)
@@ -111,9 +129,15 @@ end:
     /* It crashes, where that matters: one that starts again at once is as good as up. */
     :: atomic { process[n] == embedded && (leader == n || config[n] != old || n == STRAY) -> end_process(n) }
     :: atomic { process[n] == timelock && (store == live || config[n] != new) -> end_process(n) }
+#ifdef DIES
+    :: atomic { process[n] != down -> end_process(n) }
+#endif
+#ifdef UNDONE
+    :: atomic { n == 1 && config[n] == held && !meddled -> config[n] = kept[n]; undone = true; meddled = true }
+#endif
     /* A compare-and-set on the bound gives the leader a block; where it finds another than it knew, it ends. */
     :: atomic { process[n] == embedded && leader == NOBODY && store == live && bound < made_live + BLOCKS ->
-            leader = n; bound++; top = bound; unissued = true }
+            leader = n; bound++; top = bound; unissued = true; check() }
     :: atomic { leader == n && !unissued && store == live && bound == top && bound < made_live + BLOCKS ->
             bound++; top = bound; unissued = true }
     :: atomic { leader == n && !unissued && store == live && bound != top -> end_process(n) }
@@ -194,11 +218,18 @@ inline step() {
 #define skip_to(label)
 #endif
 
-/* plan: refuse a probe that does not see the node now. */
+/* plan: refuse a probe that does not see the node now and, if that is down, has not seen it in an earlier run. */
 #ifdef NO_SIGHT
 #define SIGHTED             true
 #else
 #define SIGHTED             !blind
+#endif
+
+/* To a blind probe every node is down, which is a state that a rollback goes on from. */
+#ifdef NO_SEEN_BEFORE
+#define SIGHTED_OR_DOWN     true
+#else
+#define SIGHTED_OR_DOWN     SIGHTED
 #endif
 
 #ifdef NO_LOCK_AT_STORE
@@ -256,7 +287,7 @@ inline obey(n) {
 
 inline hold(n) {
     if
-    :: HOLDS && config[n] != held -> kept[n] = config[n]; config[n] = held
+    :: HOLDS && config[n] != held -> kept[n] = config[n]; config[n] = held; undone = undone && n != 1
     :: else
     fi
 }
@@ -271,18 +302,25 @@ inline prove(n) {
 /* node_offline: one call, under the node's lock. */
 inline go_offline(n) {
     obey(n);
-    hold(n);
-    step();
     if
-    :: process[n] != down -> end_process(n)
-    :: true                     /* its service manager says so, and it lives on */
-    fi;
-    step();
-    prove(n)
+#ifdef NO_HOLD_AGAIN
+    :: n == 1 && undone -> offline = offline | (1 << n); undone = false    /* its marker is believed */
+#endif
+    :: else ->
+        hold(n);
+        step();
+        if
+        :: process[n] != down -> end_process(n)
+        :: true                 /* its service manager says so, and it lives on */
+        fi;
+        step();
+        prove(n)
+    fi
 }
 
-/* The key-value service's own view; a suspended process of a known node may be without a session. */
+/* The key-value service's own view. A suspended process of a known node may lack a session; a new one has one. */
 inline sessions() {
+    require(!undone || process[1] == down);
 #ifndef NO_SESSION_PROOF
     require(process[STRAY] != embedded);                                /* kvs-session-open */
 #endif
@@ -314,6 +352,9 @@ inline switch_in(n) {
     require(config[n] == new || config[n] == held || !HOLDS);           /* proof-missing */
     require(config[n] == new || process[n] == down);                    /* node-still-running */
     config[n] = new;
+#ifdef AWAY
+    switched = true;
+#endif
     step();
     if
     :: process[n] == down -> begin_process(n)
@@ -342,7 +383,7 @@ inline switch_in(n) {
 
 inline forget_run() {
     my_epoch = 0; ts = 0; n = 0; to_stop = 0; offline = 0; no_session = false; above = false; handover = false;
-    unknown = false; first = false; anew = false; strange = false; planned = 0
+    unknown = false; first = false; anew = false; strange = false; repeated = false; lost = false; planned = 0
 }
 
 inline find_nodes_to_stop() {
@@ -390,6 +431,13 @@ inline put_nodes_back() {
 #define ITSELF              own
 #endif
 
+/* A repetition that is refused says nothing of the attempt before it. */
+#ifdef NO_STILL_UNKNOWN
+#define FATE_UNKNOWN        (unknown && !repeated)
+#else
+#define FATE_UNKNOWN        unknown
+#endif
+
 inline retreat() {
     atomic {
         n = 0;
@@ -407,7 +455,7 @@ inline retreat() {
     }
 #ifndef NO_RAISE
     if
-    :: unknown ->
+    :: FATE_UNKNOWN ->
         atomic {
             may_be_killed();
             if
@@ -471,7 +519,7 @@ inline give_up() {
 
 proctype Forward(byte me) {
     byte my_epoch, ts, n, to_stop, offline;
-    bool no_session, above, handover, unknown, first, anew, strange;
+    bool no_session, above, handover, unknown, first, anew, strange, repeated, lost;
     mtype planned;
 
 end_plan:
@@ -554,6 +602,19 @@ invalidate:
         send(2 * me, live, ts, invalidated, ts);
         unknown = true
     }
+#ifdef REPEATS
+    atomic {
+        if
+        :: repeated = true;                                             /* kvs-unreachable, and then it is back */
+            step();
+            if
+            :: store == live -> require(bound == ts && HAS_LOCK); send(2 * me, live, ts, invalidated, ts)
+            :: else
+            fi
+        :: true
+        fi
+    }
+#endif
 #ifndef NO_READ_BACK
     atomic {
         if
@@ -568,6 +629,12 @@ read_back:
         step();
 #ifndef NO_READ_BACK
         require(store == invalidated && bound == ts);                   /* store-reactivated, bound-moved */
+#endif
+#ifdef AWAY
+        if
+        :: first = true; goto put_back                                  /* timelock-unreachable */
+        :: true
+        fi;
 #endif
         require(FRESH_ABOVE_TS);                                        /* timelock-behind */
 #ifndef NO_LOCK_AT_READ_BACK
@@ -615,7 +682,7 @@ turned:
 /* It may start a held node on purpose, which anybody may do here at any time. */
 proctype Rehearse(byte me) {
     byte my_epoch, ts, n, to_stop, offline;
-    bool no_session, above, handover, unknown, first, anew, strange;
+    bool no_session, above, handover, unknown, first, anew, strange, repeated, lost;
     mtype planned;
 
 end_plan:
@@ -660,7 +727,7 @@ over:
 /* The file with the new list is one for the same counter, so it is `new` like the one before. */
 proctype ServerList(byte me) {
     byte my_epoch, ts, n, to_stop, offline;
-    bool no_session, above, handover, unknown, first, anew, strange;
+    bool no_session, above, handover, unknown, first, anew, strange, repeated, lost;
     mtype planned;
 
 end_plan:
@@ -736,20 +803,59 @@ inline quiet() {
 
 inline configure_old(n) {
     obey(n);
-    require(config[n] == old || (config[n] == held && process[n] == down));
+    require(config[n] == old || (config[n] == held && (process[n] == down || blind)));
     config[n] = old
+}
+
+/* highest_known: nobody can have had a timestamp of TimeLock. */
+#ifdef NO_NEVER_SWITCHED
+#define NEVER_ON_TIMELOCK   true
+#else
+#define NEVER_ON_TIMELOCK   (!switched && config[0] == held && config[1] == held)
+#endif
+
+#ifdef NO_ALL_SERVE
+#define ALL_SERVE           true
+#else
+#define ALL_SERVE           (offline == 0)
+#endif
+
+/* A node that does not come to serve stays in `offline`, and keeps no other one down. */
+inline start_together() {
+    do
+    :: atomic { n < NODES ->
+            step();
+            obey(n);
+            if
+            :: process[n] == down && config[n] == old -> begin_process(n)
+            :: process[n] == down && config[n] == old -> config[n] = new    /* its start writes that, and fails */
+            :: true
+            fi;
+            offline = (process[n] == embedded -> offline & ~(1 << n) : offline);
+            n++ }
+    :: atomic { n == NODES -> n = 0; require(ALL_SERVE); break }            /* node-unhealthy */
+    od
 }
 
 proctype Reverse(byte me) {
     byte my_epoch, ts, n, offline, to_stop;
-    bool no_session, above, handover, unknown, first, anew, strange;
+    bool no_session, above, handover, unknown, first, anew, strange, repeated, lost;
     mtype planned;
 
 end_plan:
-    atomic { SIGHTED && store == invalidated }                          /* probe-blind, reverse-not-migrated */
+    if
+    :: atomic { SIGHTED_OR_DOWN && store == invalidated }               /* proof-missing, reverse-not-migrated */
+#ifdef AWAY
+    :: atomic { SIGHTED_OR_DOWN && store == invalidated && NEVER_ON_TIMELOCK -> lost = true }
+#endif
+#ifdef TOGETHER
+    :: atomic { SIGHTED_OR_DOWN && store == live && reversing && config[0] == old && config[1] == old ->
+            take_lock(); offline = EVERY_NODE; goto start }
+#endif
+    fi;
 prepare:
     atomic { take_lock() }
-    atomic { step(); require(HAS_LOCK); reversing = true; require(counter >= bound) }   /* timelock-behind-backup */
+    atomic { step(); require(HAS_LOCK); reversing = true; require(lost || counter >= bound) }
 stop:
     do
     :: atomic { n < NODES -> step(); go_offline(n); n++ }
@@ -766,7 +872,7 @@ stop:
     :: atomic { n < NODES -> step(); configure_old(n); n++ }
     :: atomic { n == NODES -> n = 0; break }
     od;
-    atomic { step(); quiet(); ts = counter + 1; above = true }
+    atomic { step(); quiet(); ts = (lost -> bound : counter + 1); above = true }
     atomic {
         step();
         require(store == invalidated && PROVED && HAS_LOCK);
@@ -778,7 +884,11 @@ stop:
         :: goto put_back
         fi
     }
-    atomic { step(); require(store == live && bound > counter && HAS_LOCK) }
+start:
+    atomic { step(); require(store == live && (lost || bound > counter) && HAS_LOCK) }
+#ifdef TOGETHER
+    start_together();
+#endif
     atomic { step(); require(HAS_LOCK); reversing = false; own = false; release() }
 put_back:                       /* it leaves all as it is, for a rerun */
 over:

@@ -24,7 +24,7 @@ from pathlib import Path
 from checkout import BUILD, ROOT
 from checks.outcome import Failed, Log, Skipped
 
-MODEL = ROOT / "docs/model/handover.pml"
+MODELS = ROOT / "docs/model"
 WORK = BUILD / "model"
 TOOLS = ("spin", "gcc")
 DEPTH = 100_000
@@ -43,6 +43,10 @@ CONFIGURATIONS = {
     "rehearsal": "NODES=2 RUN_1=Forward RUN_2=Rehearse AUTOMATED BLOCKS=1 AHEAD=1",
     "new_list": "NODES=2 MIGRATED RUN_1=Reverse RUN_2=ServerList REVERSE BLOCKS=1 AHEAD=1",
     "forgotten": "NODES=2 MIGRATED FORGOTTEN RUN_1=Reverse RUN_2=Reverse IN_TURN REVERSE BLOCKS=1 AHEAD=2",
+    "down": "NODES=2 MIGRATED RUN_1=Reverse RUN_2=Reverse IN_TURN REVERSE DIES TOGETHER UNDONE BLOCKS=1 AHEAD=2",
+    "away": "NODES=2 RUN_1=Forward TURNS_BACK REVERSE DIES TOGETHER AWAY REPEATS BLOCKS=1 AHEAD=2",
+    "undone": "NODES=2 RUN_1=Forward RUN_2=Forward IN_TURN DIES UNDONE BLOCKS=1 AHEAD=1",
+    "renames": "RENAMES=4",
 }
 
 # In which of these configurations, the smallest in which it is, a counterexample is found.
@@ -54,6 +58,7 @@ SMALL = {
     "three": CONFIGURATIONS["there_and_back"],
     "one_turns": "NODES=2 RUN_1=Forward AUTOMATED TURNS_BACK REVERSE BLOCKS=1 AHEAD=2",
     **{name: CONFIGURATIONS[name] for name in ("corrected", "rehearsal", "new_list", "forgotten")},
+    **{name: CONFIGURATIONS[name] for name in ("down", "away", "undone", "renames")},
 }
 GUARDS = {
     "NO_SIGHT": "one",
@@ -82,6 +87,14 @@ GUARDS = {
     "NO_LIST_LOCK": "new_list",
     "NO_LIST_ONE_WAY": "new_list",
     "NO_QUIET_FIRST": "forgotten",
+    "NO_SEEN_BEFORE": "down",
+    "NO_ALL_SERVE": "down",
+    "NO_NEVER_SWITCHED": "away",
+    "NO_STILL_UNKNOWN": "away",
+    "NO_HOLD_AGAIN": "undone",
+    "NO_FORWARD_OF_THE_OLD": "renames",
+    "NO_STAY_HELD": "renames",
+    "NO_ALL_SWITCHED": "renames",
 }
 
 BROKEN = re.compile(r"assertion violated (.*) \(at depth (\d+)\)")
@@ -114,8 +127,9 @@ def explore(name: str, definitions: list[str]) -> str:
     folder = WORK / name
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir(parents=True)
+    source = MODELS / ("rename.pml" if definitions[0].startswith("RENAMES") else "handover.pml")
     commands = [
-        ["spin", *(f"-D{each}" for each in definitions), "-a", str(MODEL)],
+        ["spin", *(f"-D{each}" for each in definitions), "-a", str(source)],
         # Compiling well takes longer than a small search does.
         ["gcc", "-O1" if "NODES=3" in definitions else "-O0", "-w", "-DSAFETY", "-o", "pan", "pan.c"],
         ["./pan", f"-m{DEPTH}", "-w22"],
