@@ -13,7 +13,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils import steps
 
 import failed_starts
-from fleet import STORES, fleet, lab
+from fleet import STORES, fleet, lab, wait_for
 from kills import kill_past, usual_effects
 
 __all__ = ["lab"]
@@ -52,7 +52,7 @@ def test_a_rehearsal_puts_services_back_leaves_timelock_alone_and_gives_the_plan
 
 
 @pytest.mark.refuses("rehearsal-needs-outage")
-def test_one_node_at_a_time_needs_a_node_to_spare_and_never_has_two_down(lab, tmp_path):
+def test_one_node_at_a_time_needs_a_node_to_spare_never_has_two_down_and_stops_the_leader_last(lab, tmp_path):
     with fleet(lab, tmp_path, 3, 2, rate=0) as services:
         three, two = services.services
         services.rest()
@@ -63,11 +63,19 @@ def test_one_node_at_a_time_needs_a_node_to_spare_and_never_has_two_down(lab, tm
         seen, hook = tmp_path / "seen", tmp_path / "hook.yml"
         hook.write_text(f"- ansible.builtin.shell: echo {{{{ inventory_hostname }}}} >> {seen}\n")
         services.set(atlasdb_before_stop_tasks=str(hook), atlasdb_after_start_tasks=str(hook))
+        first, second, third = three.nodes
+        # The last node would stop last anyway.
+        while (leader := three.leader()) == third:
+            third.stop()
+            wait_for(lambda: three.leader() != third, "no other node leads")
+            third.start()
+            third.wait_healthy()
+        turns = [second if leader == first else first, third, leader]
         processes = {node.process() for node in three.nodes}
         run = services.play("rehearse.yml", *ROLLING, "--limit", three.name)
 
         assert run.ok, run.tail
-        assert seen.read_text().split() == [node.name for node in three.nodes for _hook in range(2)]
+        assert seen.read_text().split() == [node.name for node in turns for _hook in range(2)]
         assert not processes & {node.process() for node in three.nodes}
         assert services.report()[0]["services"][three.name]["end"]["outage_seconds"] is None
         services.assert_as_before()

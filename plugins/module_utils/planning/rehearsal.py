@@ -24,7 +24,9 @@ def course(service: Service) -> Course:
         return replace(migration, todo=LEFT_ALONE)
     if migration.todo != MIGRATE or service.request.rehearsal != ROLLING:
         return migration
-    return replace(migration, turns=in_turns([node.name for node in service.nodes if not node.serves], service.names))
+    # Requests stall for an election whenever the leader stops. If it stops last, that happens once.
+    names = [node.name for node in sorted(service.nodes, key=lambda node: bool(node.probe.get("leads")))]
+    return replace(migration, turns=in_turns([node.name for node in service.nodes if not node.serves], names))
 
 
 def _is_beyond(service: Service) -> bool:

@@ -50,6 +50,8 @@ def serve(address: str, port: int, timestamps: Timestamps, take: Callable[[int],
                 self._say_health(timestamps.health())
             elif path == "/leader/health" and isinstance(timestamps, LeaderTimestamps):
                 self._say_health(timestamps.health_as_leader())
+            elif path == "/leader/ping" and isinstance(timestamps, LeaderTimestamps):
+                self._answer(200, timestamps.leads)
             elif path == "/leader/clock":
                 self._answer(200, {"seconds": time.time()})
             else:
