@@ -115,6 +115,9 @@ class ActionModule(Rendering, NodeAction):
         rendered = rendering.get("text")
         look = describe(probe, {key: params[key] for key in (*CONFIG, "reverse", "rename_to")}, rendered)
         look["content"]["rendering"], look["problems"] = rendering, [*unrendered, *look["problems"]]
+        if params["ask_leader"] and (local_server := (look["config"] or {}).get("local_server")):
+            asked = self.on_node("node_info", {**target, "local_server": local_server}, task_vars)
+            look["probe"]["leads"] = bool(asked.get("leads"))
         login = None if leaving else params["new_login"]
         return {
             "changed": False,

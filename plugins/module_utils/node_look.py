@@ -225,6 +225,7 @@ def describe(probe: dict, options: dict, rendered: str | None = None) -> dict:
             "from_template": rendered is not None,
             "former": node.former is not None,
             "quorum": config.quorum,
+            "local_server": config.local_server,
             "punch_interval": config.punch_interval,
             "runtime_root": config.runtime_root,
             "harmless_keys": config.harmless_keys,

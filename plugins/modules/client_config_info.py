@@ -53,6 +53,11 @@ options:
     type: bool
     default: false
     version_added: 0.3.0
+  ask_leader:
+    description: Whether a node with a leader block is asked if it leads. The answer is C(leads) in RV(probe).
+    type: bool
+    default: false
+    version_added: 0.4.0
   reach:
     description:
       - Whether the node tries TimeLock with the settings that it would start with. See RV(reach).
@@ -193,6 +198,10 @@ config:
           O(reverse), the planned leader block is used. The value is 1 without a leader block, and 0 if placeholders
           hide it.
       type: int
+    local_server:
+      description: The C(localServer) of the leader block. Null without one, or if it has a placeholder.
+      type: str
+      version_added: 0.4.0
     punch_interval:
       description: The value of C(punchIntervalMillis), as written in the file. Null if it is not set.
       type: str

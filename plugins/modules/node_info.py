@@ -29,6 +29,10 @@ options:
     type: list
     elements: path
     default: []
+  local_server:
+    description: The C(localServer) of the node's leader block, for RV(leads).
+    type: str
+    version_added: 0.4.0
   log_path:
     description:
       - The service's log, for RV(cause). A file, a folder, or a pattern with C(*).
@@ -136,6 +140,11 @@ restarted_while_held:
   description: Whether the node is held and runs, with none of the processes that it had at the hold. With
     RV(hold_undone), somebody has put its old file back and started it.
   returned: success
+  type: bool
+  version_added: 0.4.0
+leads:
+  description: Whether the node answers C(true) to C(GET /leader/ping). No client certificate is shown.
+  returned: success, with O(local_server)
   type: bool
   version_added: 0.4.0
 seen_before:

@@ -74,6 +74,7 @@ class ClientConfig:
     timelock: ConfiguredTimelock | None = None
     leader_count: int = 0
     quorum: int = 1
+    local_server: str | None = field(default=None, repr=False)
     punch_interval: str | None = None
     remote_timestamp_servers: list = field(default_factory=list)
     problems: list[Problem] = field(default_factory=list)
@@ -256,6 +257,8 @@ def _mode(found: dict, install: Mapping, runtime: Mapping | None, version: str |
         objects(not leaders, "The leader block names no leaders", leader)
         found["leader_count"] = 0 if is_placeholder(leader.get("leaders")) else len(leaders)
         found["quorum"] = _quorum(leader, found["leader_count"])
+        local_server = text_of(leader, "localServer", "leader")
+        found["local_server"] = None if "${" in (local_server or "") else local_server
         return LEADER
     if remote:
         blocks = [(block, name) for block, name in ((timestamp, "timestamp"), (lock, "lock")) if block is not None]

@@ -34,9 +34,18 @@ def health(url: str) -> dict | None:
     return {"ok": ok, "detail": f"{shown}: {said}"}
 
 
+def leads(local_server: str) -> bool:
+    """Whether the node with this ``localServer`` in its leader block says that it leads. No answer counts as no."""
+    try:
+        parts = urlsplit(f"{local_server.rstrip('/')}/leader/ping")
+        return bool(parts.hostname) and _get(parts, len(b"true")) == (200, b"true")
+    except (ValueError, OSError, http.client.HTTPException):
+        return False
+
+
 def _ask(parts: SplitResult) -> tuple[bool, str]:
     try:
-        status = _status(parts)
+        status, _body = _get(parts, 0)
     except http.client.InvalidURL:
         raise
     except (OSError, http.client.HTTPException) as error:
@@ -44,7 +53,8 @@ def _ask(parts: SplitResult) -> tuple[bool, str]:
     return status == 200, f"status {status}"
 
 
-def _status(parts: SplitResult) -> int:
+def _get(parts: SplitResult, length: int) -> tuple[int, bytes]:
+    """The status, and the first ``length`` bytes of the body."""
     if parts.scheme == "https":
         # The host's CA certificates are not loaded: they are unused, and loading takes longer than all the rest.
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
@@ -55,6 +65,7 @@ def _status(parts: SplitResult) -> int:
         connection = http.client.HTTPConnection(parts.hostname, parts.port, timeout=_TIMEOUT_SECONDS)
     try:
         connection.request("GET", (parts.path or "/") + (f"?{parts.query}" if parts.query else ""))
-        return connection.getresponse().status
+        response = connection.getresponse()
+        return response.status, response.read(length)
     finally:
         connection.close()

@@ -45,6 +45,7 @@ ARGUMENT_SPEC = {
     "reverse": {"type": "bool", "default": False},
     "rename_to": {"type": "str"},
     "new_list": {"type": "bool", "default": False},
+    "ask_leader": {"type": "bool", "default": False},
     "reach": {"type": "bool", "default": False},
     "looked": {"type": "dict"},
     "reach_unchecked": {"type": "str"},

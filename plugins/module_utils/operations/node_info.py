@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ..node.health import leads
 from ..node.info import look
 from ..node.module_base import Operation, node_arguments
 from ..node.node import Node
@@ -17,6 +18,7 @@ ARGUMENT_SPEC = {
     "library_paths": {"type": "list", "elements": "path", "default": []},
     "required_files": {"type": "list", "elements": "path", "default": []},
     "log_path": {"type": "path"},
+    "local_server": {"type": "str"},
     "timelock": {
         "type": "dict",
         "options": {
@@ -33,6 +35,8 @@ def node_info(module: AnsibleModule, result: dict) -> None:
     node = Node.from_parameters(parameters)
     files = parameters["library_paths"], parameters["required_files"]
     result.update(look(node, *files, parameters["timelock"], parameters["log_path"] or ""))
+    if parameters["local_server"]:
+        result["leads"] = leads(parameters["local_server"])
 
 
 OPERATION = Operation(ARGUMENT_SPEC, node_info)

@@ -56,7 +56,7 @@ class Outage:
         return not up & self.gone and bool(up or self.since)
 
     def follow(self, part: Part) -> None:
-        # Nodes that take turns are no outage, unless there is only one.
+        # While nodes take turns others serve, but for an election, so no outage is counted unless there is only one.
         alone = ("node_by_node",) if len(part.plan["nodes"]) == 1 else ()
         starts = [line for line in part.lines if line.get("effect") == _START and line["came"] in DONE]
         # Where the nodes elect a leader, the first step starts several, and all are needed.

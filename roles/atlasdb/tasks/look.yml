@@ -26,6 +26,7 @@
     reverse: "{{ atlasdb_reverse | default(false) }}"
     rename_to: "{{ atlasdb_rename_to | default('') or omit }}"
     new_list: "{{ atlasdb_new_list | default(false) }}"
+    ask_leader: "{{ timelock_rehearsal | default('') == 'rolling' }}"
     reach: "{{ atlasdb_tries_timelock | default(false) }}"
     reach_unchecked: "{{ timelock_reach_unchecked | default('') or omit }}"
     template: "{{ atlasdb_config_template or omit }}"

@@ -214,8 +214,8 @@ argument_specs:
         type: bool
         default: false
         description:
-          - Whether C(rehearse.yml) takes one node at a time, without an outage. That needs a leader block with a node
-            to spare.
+          - Whether C(rehearse.yml) takes one node at a time. That needs a leader block with a node to spare.
+          - Requests stall for an election when the leader stops, so the node that says that it leads stops last.
           - Such a rehearsal does not look at the store's sessions with all nodes down, and does not read TS.
       timelock_steady_seconds:
         type: float

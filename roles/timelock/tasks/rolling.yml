@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# A rehearsal without an outage (timelock_rehearse_rolling): each node in turn is held, tried and started as before.
+# A rolling rehearsal (timelock_rehearse_rolling): each node in turn is held, tried and started as before.
 - name: Begin, unless too many services have failed before
   ansible.builtin.import_tasks: gate.yml
   vars: {timelock_way: rolling}

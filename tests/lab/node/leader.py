@@ -87,6 +87,11 @@ class LeaderTimestamps:
                 time.sleep(LEADERSHIP_RETRY_PAUSE)
         self._delegate_is_there.set()
 
+    @property
+    def leads(self) -> bool:
+        """As a real node, it says so even after it has lost its quorum."""
+        return self._leading
+
     def _has_quorum(self) -> bool:
         if time.monotonic() < self._quorum_until:
             return True
