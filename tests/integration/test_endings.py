@@ -166,7 +166,7 @@ def test_a_rename_whose_first_node_does_not_start_comes_back_by_itself(lab, tmp_
 
 def test_a_store_that_restarts_while_the_service_is_down_is_waited_for(lab, tmp_path):
     with fleet(lab, tmp_path, 2) as services:
-        services.set(timelock_store_timeout=60)
+        services.set(timelock_store_timeout=60, timelock_session_wait=3)
         again = threading.Timer(8, lab.postgres.start)
         with services.paused("begin-invalidate") as run:
             lab.postgres.stop()

@@ -92,9 +92,13 @@ def keep(node: Node, look: Look) -> None:
         disk.write_json(node.install.heritage, {**found.setting._asdict(), "own_pid_file": found.own_pid_file})
 
 
+def is_own(path: str) -> bool:
+    """Whether this login has written the file. The service may write in its folder too."""
+    return _owner(path) == os.geteuid() and not os.path.islink(path)
+
+
 def _read(path: str, keys: tuple[str, ...] = (*Setting._fields, "own_pid_file")) -> dict[str, Any] | None:
-    """None also if the file is another user's: the service may write in its folder."""
-    return None if _owner(path) != os.geteuid() or os.path.islink(path) else disk.read_json(path, keys)
+    return disk.read_json(path, keys) if is_own(path) else None
 
 
 def _in_memory(node: Node) -> str:

@@ -79,7 +79,7 @@ class Watch:
         record = switching.read_record(self._node.install)
         found = [one._asdict() for one in rewritten]
         if record is not None and record.get("rewritten", []) != found:
-            disk.write_json(self._node.install.switched, {**record, "rewritten": found})
+            switching.note(self._node.install, {"rewritten": found})
 
 
 def judge(placed: bytes, now: bytes, former: Iterable[bytes]) -> str:

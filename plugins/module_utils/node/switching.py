@@ -45,6 +45,9 @@ def note(beside: Beside, more: dict[str, Any]) -> None:
     """Add what a start has seen to the record, if there is one. A disk without room for that keeps no node down."""
     record = read_record(beside)
     if record is not None:
+        # The new file is this login's own, and would vouch for an environment that another user has written.
+        if not heritage.is_own(beside.switched):
+            record.pop(heritage.IN_RECORD, None)
         with contextlib.suppress(Refusal):
             disk.write_json(beside.switched, {**record, **more})
 

@@ -34,13 +34,15 @@ class Failed(Exception):
 class Do:
     """Runs a step's checks of the store and of TimeLock, and its one ``effect``. Each writes to the journal.
 
-    A store that is away is waited for, for ``patience`` seconds in all.
+    A store that is away is waited for, for ``patience`` seconds in all. Its restart has cut off every client, so a
+    forgotten one then gets ``reconnect_seconds`` to show its session again.
     """
 
-    def __init__(self, run: Run, effect: str | None, patience: float = 0.0) -> None:
+    def __init__(self, run: Run, effect: str | None, patience: float = 0.0, reconnect_seconds: float = 0.0) -> None:
         self._run = run
         self._effect = effect
         self._patience = patience
+        self._reconnect_seconds = reconnect_seconds
         self.part_of: str | None = None
         self.changed = False
         self.diffs: list[Result] = []
@@ -61,12 +63,19 @@ class Do:
     def _patiently(self, module: str, arguments: Result) -> Result:
         """Each effect reads first and is conditional, so it may be repeated. A lost answer stays unknown till then."""
         lost: Result = {}
-        pause = _FIRST_PAUSE_SECONDS
+        pause, was_away = _FIRST_PAUSE_SECONDS, False
         while True:
             began = time.monotonic()
             came = self._run(module, arguments, self.part_of)
-            if came.get("code") != STORE_AWAY or self._patience <= 0:
+            is_away = came.get("code") == STORE_AWAY
+            if was_away and not is_away:
+                time.sleep(self._reconnect_seconds)
+                if module == "kvs_sessions_info":
+                    was_away = False
+                    continue
+            if not is_away or self._patience <= 0:
                 return {**came, **lost} if came.get("failed") else came
+            was_away = True
             lost = {"fate_unknown": True} if came.get("fate_unknown") else lost
             self._patience -= time.monotonic() - began + pause
             time.sleep(pause)

@@ -30,7 +30,8 @@ def handover_step(options: Result, run: Run) -> Result:
     task, seen = TASKS[options["step"]], Seen()
     given = Given.of(options)
     # A step that has failed for want of the store has waited for it already.
-    do = Do(run, task.effect, 0.0 if given.failure.code == STORE_AWAY else given.known.store_timeout)
+    patience = 0.0 if given.failure.code == STORE_AWAY else given.known.store_timeout
+    do = Do(run, task.effect, patience, float(given.known.session_wait))
     failure: Result = {}
     try:
         task.take(do, given, seen)

@@ -123,9 +123,10 @@ def _fallbacks(service: Service, wanted: Call) -> Iterator[Call]:
         yield _rename(service, service.record.get("renamed_from"))
     if wanted.direction != REVERSE:
         yield _rollback(service)
-    if wanted.highest_issued is None and (
-        service.timelock.refusals or service.namespace not in service.timelock.namespaces
-    ):
+    # A TimeLock that only the controller does not reach is not lost.
+    is_used = any(node.runs_on_timelock and node.healthy for node in service.nodes)
+    is_missing = service.timelock.refusals or service.namespace not in service.timelock.namespaces
+    if wanted.highest_issued is None and is_missing and not is_used:
         yield _rollback(service, "")
         yield _rollback(service, NUMBER)._replace(highest_issued=str(LARGEST_BOUND))
 

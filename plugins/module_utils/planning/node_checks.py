@@ -199,8 +199,8 @@ def waiting_to_be_held(service: Service, _course: Course) -> list:
     names = [node.name for node in held if not node.probe["hold_intact"] and node.probe["hold_undone"]]
     if not names:
         return []
-    found = f"{', '.join(names)} is held, and has its file of before again: nothing keeps it down. Do not start it; the"
-    return [f"{found} next run holds it again"]
+    found = f"{', '.join(names)} is held, and has its file of before again: nothing keeps it down. The next run"
+    return [f"{found} holds it again, and stops it if it runs"]
 
 
 def not_yet_down(service: Service) -> list:

@@ -236,6 +236,7 @@ argument_specs:
         default: 15
         description:
           - Seconds to wait until the store has forgotten the sessions of stopped nodes.
+          - After a store was away, a forgotten client gets as long to connect again, and so to be found.
       timelock_ignore_sessions:
         type: list
         elements: dict

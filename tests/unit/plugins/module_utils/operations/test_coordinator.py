@@ -31,7 +31,7 @@ def clock(monkeypatch):
     return coordinator.time
 
 
-def step(clock, answers, patience=60.0, takes=0.0):
+def step(clock, answers, patience=60.0, takes=0.0, reconnect_seconds=0.0):
     """A step whose modules give the ``answers`` in turn, the last one for ever, and each ``takes`` some seconds."""
     answers = list(answers)
 
@@ -39,7 +39,7 @@ def step(clock, answers, patience=60.0, takes=0.0):
         clock.sleep(takes)
         return answers.pop(0) if len(answers) > 1 else answers[0]
 
-    return Do(run, "timestamp_invalidate", patience)
+    return Do(run, "timestamp_invalidate", patience, reconnect_seconds)
 
 
 @pytest.mark.parametrize(
@@ -63,3 +63,11 @@ def test_a_step_waits_for_its_timeout_once_however_often_it_asks(clock, patience
     do = step(clock, [AWAY], patience, takes)
     assert do("timestamp_info", may_fail=True) == do("timestamp_invalidate", may_fail=True) == AWAY
     assert patience <= clock.now <= at_most
+
+
+@pytest.mark.parametrize(("answers", "seen"), [([{"proof": "nobody"}, REFUSED], False), ([AWAY, {}, REFUSED], True)])
+def test_after_the_store_was_away_a_forgotten_client_has_time_to_connect_again_before_the_sessions_count(
+    clock, answers, seen
+):
+    came = step(clock, answers, reconnect_seconds=15)("kvs_sessions_info", may_fail=True)
+    assert (came == REFUSED, clock.now > 15) == (seen, seen)
