@@ -112,7 +112,7 @@ def run_in(place: Place, work: Callable[[], Any], seconds: float) -> Any:
 
 def resolve_for(node: Node, seen: Look, endpoints: list[str]) -> set[str]:
     """Every address of every ``host:port``, as the service resolves it: a container has names of its own."""
-    if seen.main and FileView(node.processes, seen.main).has_own_root:
+    if seen.main and (FileView(node.processes, seen.main).is_apart or node.processes.is_apart(seen.main, "net")):
         codecs.lookup("idna")
         with contextlib.suppress(OutOfReach):
             return set(run_in(Place.of(node, seen, None), lambda: sorted(resolve(endpoints)), _RESOLVE_SECONDS))

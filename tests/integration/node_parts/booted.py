@@ -19,7 +19,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils import refusal
 
 import hosts_here
-from lab.hosts import containers
+from lab.hosts import containers, image
 from lab.hosts.fleet import Hosts
 from lab.hosts.host import Bind, Host
 
@@ -31,18 +31,29 @@ PATIENCE = 60
 _PORTS = itertools.count(8100)
 
 
+def or_skip(get, *arguments):
+    """What ``get`` returns. If that cannot be had here, the test is skipped, and says what to install."""
+    try:
+        return get(*arguments)
+    except image.NotAvailable as error:
+        return pytest.skip(str(error))
+
+
 @contextlib.contextmanager
-def booted() -> Iterator[Host]:
+def booted(docker: bool = False) -> Iterator[Host]:
+    """``docker``: it has Docker's own engine, with both versions of compose."""
     hosts_here.require()
-    hosts = Hosts.make(["node"], owned=True)
+    compose = [or_skip(containers.compose_plugin)] if docker else []
+    hosts = Hosts.make(["node"], owned=True, packages=containers.DOCKER_PACKAGES if docker else ())
     plugins = Path(refusal.__file__).resolve().parents[1]
     try:
-        containers.prepare(hosts["node"])
+        (containers.prepare_docker if docker else containers.prepare)(hosts["node"])
         hosts.boot(
             (
                 Bind(str(Path(ansible.__file__).resolve().parent), f"{LIBRARY}/ansible"),
                 Bind(str(plugins), f"{LIBRARY}/ansible_collections/atlasdb/timelock/plugins"),
                 Bind(str(PARTS.resolve()), "/opt/parts"),
+                *compose,
             )
         )
         yield hosts["node"]

@@ -2,11 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""podman on a host of the lab, which is a container itself."""
+"""podman and Docker on a host of the lab, which is a container itself."""
 
 from __future__ import annotations
 
-from lab.hosts.host import Host
+import json
+
+from lab.hosts import conda
+from lab.hosts.host import Bind, Host
 
 STORAGE = """\
 [storage]
@@ -28,9 +31,25 @@ IMAGE = "localhost/empty"
 """It has nothing but links into /usr, which a container takes from its host."""
 MAKE_IMAGE = (
     "(cd $(mktemp -d) && chmod 755 . && mkdir usr etc && ln -s usr/bin usr/lib usr/lib64 . && tar c .)"
-    f" | podman import --quiet - {IMAGE}"
+    f" | podman import - {IMAGE}"
 )
 FROM_HOST = "-v /usr:/usr:ro"
+
+DOCKER_PACKAGES = ("docker.io", "docker-compose")
+"""Debian's compose is the first version, whose command is docker-compose."""
+DAEMON = {
+    "exec-opts": ["native.cgroupdriver=cgroupfs"], "storage-driver": "vfs", "default-runtime": "nested",
+    "runtimes": {"nested": {"path": "/usr/local/bin/nested-runc"}},
+}  # fmt: skip
+RUNTIME = """\
+#!/bin/bash
+# A host has no keyring, and may not set the limits of a control group.
+for word; do
+    words+=("$word")
+    [[ $word == create ]] && words+=(--no-new-keyring)
+done
+exec runc --rootless=true "${words[@]}"
+"""
 
 
 def prepare(host: Host) -> None:
@@ -38,3 +57,16 @@ def prepare(host: Host) -> None:
     host.makes_networks = True
     host.write("/etc/containers/storage.conf", STORAGE)
     host.write("/etc/containers/containers.conf", SETTINGS)
+
+
+def compose_plugin() -> Bind:
+    """What gives a host the command docker compose. Raises NotAvailable."""
+    program = conda.installed("docker-compose=2") / "bin/docker-compose"
+    return Bind(str(program), "/usr/local/lib/docker/cli-plugins/docker-compose")
+
+
+def prepare_docker(host: Host) -> None:
+    """Before it boots, with DOCKER_PACKAGES."""
+    host.makes_networks = True
+    host.write("/etc/docker/daemon.json", json.dumps(DAEMON))
+    host.write("/usr/local/bin/nested-runc", RUNTIME, 0o755)

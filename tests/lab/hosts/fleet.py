@@ -45,14 +45,14 @@ class Hosts:
         return self.all[name]
 
     @classmethod
-    def make(cls, names: Sequence[str], owned: bool = False) -> Hosts:
+    def make(cls, names: Sequence[str], owned: bool = False, packages: Sequence[str] = ()) -> Hosts:
         """Networks and roots, in which files can be laid; those whose owner has gone are destroyed first.
 
-        `owned`: they are this process's, and the next `make` destroys them if it has gone. Raises NotAvailable, and
-        RuntimeError; nothing is left then.
+        `owned`: they are this process's, and the next `make` destroys them if it has gone. `packages`: what they have
+        besides those of every host. Raises NotAvailable, and RuntimeError; nothing is left then.
         """
         destroy_orphans()
-        base = image.root()
+        base = image.root(packages)
         hosts = cls(f"lab-{secrets.token_hex(4)}", names)
         try:
             hosts._make(base, owned)

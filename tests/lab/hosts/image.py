@@ -14,6 +14,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from collections.abc import Sequence
 from pathlib import Path
 
 TESTS = Path(__file__).resolve().parents[2]
@@ -85,19 +86,20 @@ def control_groups() -> Path:
     raise NotAvailable("Hosts of their own need the unified hierarchy of control groups, writable.")
 
 
-def root() -> Path:
-    """The image's root, after it was built where the cache has none. Raises NotAvailable."""
-    folder = _cache() / f"hosts-{_key()}"
+def root(more: Sequence[str] = ()) -> Path:
+    """The root of the image with `more` packages, which is built if the cache lacks it. Raises NotAvailable."""
+    packages = (*PACKAGES, *more)
+    folder = cache() / f"hosts-{_key(packages)}"
     if not folder.exists():
         folder.parent.mkdir(parents=True, exist_ok=True)
         with open(folder.parent / "hosts.lock", "w") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
             if not folder.exists():
-                _build(folder)
+                _build(folder, packages)
     return folder
 
 
-def _cache() -> Path:
+def cache() -> Path:
     base = os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache"
     return Path(base) / "atlasdb-timelock-lab"
 
@@ -106,21 +108,21 @@ def _requirements() -> tuple[Path, ...]:
     return TESTS.parent / "requirements.txt", TESTS / "constraints.txt"
 
 
-def _key() -> str:
+def _key(packages: Sequence[str]) -> str:
     """Other contents are another folder."""
-    parts = [SUITE, PYTHON, str(LIBRARIES), *PACKAGES, *COMMANDS]
+    parts = [SUITE, PYTHON, str(LIBRARIES), *packages, *COMMANDS]
     parts += [path.read_text(encoding="utf-8") for path in _requirements()]
     return hashlib.sha256("\0".join(parts).encode()).hexdigest()[:12]
 
 
-def _build(folder: Path) -> None:
+def _build(folder: Path, packages: Sequence[str]) -> None:
     """A folder in the cache is complete: it is made beside and renamed."""
     for left in folder.parent.glob(".hosts-*"):
         shutil.rmtree(left)
     made = Path(tempfile.mkdtemp(prefix=".hosts-", dir=folder.parent))
     made.chmod(0o755)
     hooks = [f'--customize-hook=chroot "$1" {command}' for command in COMMANDS]
-    _run("mmdebstrap", "--quiet", "--variant=minbase", f"--include={','.join(PACKAGES)}", *hooks, SUITE, made)
+    _run("mmdebstrap", "--quiet", "--variant=minbase", f"--include={','.join(packages)}", *hooks, SUITE, made)
     requirements, constraints = _requirements()
     _run(
         sys.executable, "-m", "pip", "install", "--quiet", "--no-input", "--disable-pip-version-check",
