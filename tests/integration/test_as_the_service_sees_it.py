@@ -209,6 +209,14 @@ def test_a_program_that_supervisord_does_not_tell_of_is_refused(node, service, d
     assert refused["code"] == "probe-blind" and do in refused["do"]
 
 
+def test_a_failed_start_under_supervisord_has_the_cause_from_standard_error(node):
+    setups.supervisord(node)
+    node.await_serving().stage("port: 1\n", node.old)
+    node.do("node_offline")
+    with pytest.raises(AssertionError, match=r"standard error ends with: \[no AtlasDB block"):
+        node.online("timelock")
+
+
 def test_hidden_processes_are_named_as_the_cause_for_a_login_that_is_not_root(node):
     hide = 'mount -t proc -o hidepid=2,gid=4 proc /proc && exec "$@"'
     node.as_user = ("unshare", "--mount", "sh", "-c", hide, "sh", *setups.AS_USER.split())

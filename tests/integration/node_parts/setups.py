@@ -28,41 +28,41 @@ runpy.run_path({service!r})
 """
 
 
-def _managed(node: Node, manager: str, by_hand: str, **more: str) -> None:
+def managed(node: Node, manager: str, by_hand: str, **more: str) -> None:
     node.service = {"manager": manager, "unit": node.name, "ports": [node.port], "start_timeout": 120, **more}
     node.service["health_url"] = f"http://127.0.0.1:{node.port}/health"
     node.by_hand = by_hand
 
 
-def _unit(node: Node, text: str, kind: str = "service", folder: str = "/etc/systemd/system") -> str:
+def write_unit(node: Node, text: str, kind: str = "service", folder: str = "/etc/systemd/system") -> str:
     install = "[Install]\nWantedBy=default.target\n"
     node.host.write(f"{folder}/{node.name}.{kind}", f"[{kind.title()}]\n{text}\n{install}")
     return f"{node.name}.{kind}"
 
 
 def systemd(node: Node, settings: str = "") -> None:
-    node.sh("systemctl enable --now " + _unit(node, f"ExecStart={node.command}\nRestart=always\n{settings}"))
-    _managed(node, "systemd", f"systemctl start {node.name}")
+    node.sh("systemctl enable --now " + write_unit(node, f"ExecStart={node.command}\nRestart=always\n{settings}"))
+    managed(node, "systemd", f"systemctl start {node.name}")
 
 
 def user_unit(node: Node) -> None:
     node.sh(f"loginctl enable-linger {USER}; systemctl start user@1000")
-    unit = _unit(node, f"ExecStart={node.command}\nRestart=always", folder="/etc/systemd/user")
+    unit = write_unit(node, f"ExecStart={node.command}\nRestart=always", folder="/etc/systemd/user")
     node.sh(f"{AS_USER} systemctl --user enable --now {unit}")
-    _managed(node, "systemd", f"{AS_USER} systemctl --user start {unit}", manager_user=USER)
+    managed(node, "systemd", f"{AS_USER} systemctl --user start {unit}", manager_user=USER)
 
 
 def triggered(node: Node) -> None:
     """Its socket starts it, and so would a timer and a change of its configuration."""
     node.host.write(f"{node.folder}/run.py", TAKES_THE_SOCKET.format(service=SERVICE))
-    _unit(node, f"ExecStart={node.command.replace(SERVICE, f'{node.folder}/run.py')}")
+    write_unit(node, f"ExecStart={node.command.replace(SERVICE, f'{node.folder}/run.py')}")
     triggers = [
-        _unit(node, f"ListenStream=0.0.0.0:{node.port}", "socket"),
-        _unit(node, "OnActiveSec=1\nOnUnitInactiveSec=5", "timer"),
-        _unit(node, f"PathChanged={node.path}", "path"),
+        write_unit(node, f"ListenStream=0.0.0.0:{node.port}", "socket"),
+        write_unit(node, "OnActiveSec=1\nOnUnitInactiveSec=5", "timer"),
+        write_unit(node, f"PathChanged={node.path}", "path"),
     ]
     node.sh(f"systemctl enable --now {' '.join(triggers)}")
-    _managed(node, "systemd", f"systemctl start {node.name}")
+    managed(node, "systemd", f"systemctl start {node.name}")
 
 
 def _script(node: Node, path: str) -> str:
@@ -73,18 +73,18 @@ def _script(node: Node, path: str) -> str:
 
 
 def sysvinit(node: Node) -> None:
-    _managed(node, "sysvinit", f"{_script(node, f'/etc/init.d/{node.name}')} start", pid_file=node.pid_file)
+    managed(node, "sysvinit", f"{_script(node, f'/etc/init.d/{node.name}')} start", pid_file=node.pid_file)
 
 
 def sls(node: Node) -> None:
     script = _script(node, f"{node.folder}/service/bin/init.sh")
-    _managed(node, "sls", f"{script} start", unit=node.folder, pid_file=node.pid_file)
+    managed(node, "sls", f"{script} start", unit=node.folder, pid_file=node.pid_file)
 
 
 def command(node: Node) -> None:
     script = _script(node, f"{node.folder}/bin/orders")
     commands = {"start_command": f"{script} start", "stop_command": f"{script} stop"}
-    _managed(node, "command", f"{script} start", pid_file=node.pid_file, **commands)
+    managed(node, "command", f"{script} start", pid_file=node.pid_file, **commands)
 
 
 def supervisord(node: Node, program: str = "") -> None:
@@ -98,12 +98,12 @@ def supervisord(node: Node, program: str = "") -> None:
     node.sh("systemctl add-wants multi-user.target supervisor && systemctl start supervisor")
     assert wait_for(lambda: node.host.run("supervisorctl", "update", check=False).returncode == 0, PATIENCE)
     name = f"g{node.port}:{node.name}"
-    _managed(node, "supervisord", f"supervisorctl start {name}", unit=name)
+    managed(node, "supervisord", f"supervisorctl start {name}", unit=name)
 
 
-def container_options(node: Node, options: str = "", mount: str = "", program: str = "") -> str:
-    """What follows podman run, for a container on a bridge that has the node's folder at /conf."""
-    node.sh(f"podman image exists {containers.IMAGE} || {containers.MAKE_IMAGE}")
+def container_options(node: Node, options: str = "", mount: str = "", program: str = "", engine: str = "podman") -> str:
+    """What follows the engine's run, for a container on a bridge that has the node's folder at /conf."""
+    node.sh(f"{engine} image inspect {containers.IMAGE} || {containers.MAKE_IMAGE.replace('podman', engine)}")
     mount = mount or f"-v {node.folder}/conf:/conf"
     program = program or f"python3 -S {SERVICE} /conf/install.yml /pid"
     mounts = f"{containers.FROM_HOST} -v /opt/parts:/opt/parts:ro {mount}"
@@ -114,7 +114,7 @@ def container_options(node: Node, options: str = "", mount: str = "", program: s
 
 def podman(node: Node, **how: str) -> None:
     node.sh(f"podman run -d {container_options(node, **how)}")
-    _managed(node, "podman", f"podman start {node.name}")
+    managed(node, "podman", f"podman start {node.name}")
 
 
 def restarting(node: Node) -> None:
@@ -132,14 +132,14 @@ def docker(node: Node) -> None:
 def wrapped(node: Node) -> None:
     """A unit makes the container anew at each start, and the inventory names the container."""
     run = f"ExecStart=/usr/bin/podman run --rm --replace {container_options(node)}"
-    unit = _unit(node, f"{run}\nExecStop=/usr/bin/podman stop {node.name}\nRestart=always")
+    unit = write_unit(node, f"{run}\nExecStop=/usr/bin/podman stop {node.name}\nRestart=always")
     node.sh(f"systemctl enable --now {unit}")
-    _managed(node, "podman", f"systemctl start {node.name}")
+    managed(node, "podman", f"systemctl start {node.name}")
 
 
 def attached(node: Node) -> None:
     """As with Docker, the unit has only the engine's client, and the container's processes are elsewhere."""
     node.sh(f"podman create {container_options(node)}")
     start = f"ExecStartPre=systemd-run --scope podman start {node.name}\nExecStart=/usr/bin/podman wait {node.name}"
-    node.sh("systemctl enable --now " + _unit(node, f"{start}\nExecStop=/usr/bin/podman stop {node.name}"))
-    _managed(node, "systemd", f"systemctl start {node.name}")
+    node.sh("systemctl enable --now " + write_unit(node, f"{start}\nExecStop=/usr/bin/podman stop {node.name}"))
+    managed(node, "systemd", f"systemctl start {node.name}")

@@ -13,6 +13,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node import progr
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
 _TIMEOUT_SECONDS = 30
+_LOG_SECONDS = 10
 _WORDS = 400
 
 
@@ -41,6 +42,14 @@ class Client:
             found = f"There is no {os.path.basename(self._command[0])} on this node that can be run."
             do = "Correct atlasdb_service_manager, or name the program in atlasdb_manager_command."
             raise Refusal("probe-blind", found, do) from error
+
+    def printed(self, *arguments: str) -> str:
+        """All that it prints; empty if it fails. It is for logs, which a refusal can do without."""
+        try:
+            answer = program.ask(self.command(*arguments), _LOG_SECONDS)
+        except OSError:  # there is no such program, or it hangs
+            return ""
+        return "" if answer.status else answer.output + answer.words
 
     def failure(self, verb: str, answer: program.Answer, do: str | None = None) -> Refusal:
         """The refusal for an ``answer`` that is of no use."""
@@ -77,5 +86,7 @@ def _as(account: pwd.struct_passwd) -> list[str]:
     setting = [f"{name}={value}" for name, value in variables.items()]
     if os.geteuid() == account.pw_uid:
         return ["env", *setting]
-    ids = [f"--reuid={account.pw_uid}", f"--regid={account.pw_gid}", "--init-groups"]
+    # setpriv has --init-groups only in later versions than that of RHEL 7.
+    groups = ",".join(map(str, os.getgrouplist(account.pw_name, account.pw_gid)))
+    ids = [f"--reuid={account.pw_uid}", f"--regid={account.pw_gid}", f"--groups={groups}"]
     return ["setpriv", *ids, "env", "-i", f"PATH={os.environ.get('PATH', os.defpath)}", *setting]

@@ -2,51 +2,59 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What podman or Docker says of a container, and which container a process of theirs stands for."""
+"""What podman or Docker says of containers."""
 
 from __future__ import annotations
 
 import json
 import os
+import re
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.client import Client
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.interface import State
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.command_lines import Named
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.interface import Slip, State
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import Processes
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
-_ENGINES = ("podman", "docker")
 _UP = ("running", "paused", "stopping")
-_SHELLS = ("sh", "bash", "dash")
-_ON_ONE_CONTAINER = ("start", "attach", "wait")
+_OF_COMPOSE = "label=com.docker.compose.project"
+_STORE = re.compile(r"(\S*/)?(postgres|postmaster|pgbouncer)\b|.*\.CassandraDaemon\b")
 _NAME_IT = (
     "Set atlasdb_service_unit to a name that the engine's ps --all shows; compose calls a container PROJECT-SERVICE-1."
     " For a rootless container, name its user in atlasdb_manager_user."
 )
 
 
-class Named(NamedTuple):
-    """A container, by the program of its ``engine``, its ``name``, and the ``user`` who runs it; empty for root."""
+class Unknown(Refusal):
+    """The engine has no container of that name."""
 
-    engine: str
+
+class Member(NamedTuple):
+    """A container of a project of compose. ``pid`` is 0 unless it runs."""
+
     name: str
-    user: str = ""
+    pid: int
 
 
 @dataclass(frozen=True)
 class Inspected:
-    """A container's ``state``, and whether the engine removes it when it stops."""
+    """A container's ``name``, ``labels``, ``status`` in the engine's word, ``state``, and whether a stop removes it."""
 
+    name: str
+    labels: dict[str, str]
+    status: str
     state: State
     is_removed: bool
 
 
 def inspect(client: Client, name: str, processes: Processes) -> Inspected:
-    """Ask the engine. Raises Refusal probe-blind if it does not know the container, or that is not on this host."""
+    """Ask the engine. Raises Unknown, or Refusal probe-blind if it does not tell, or the container is elsewhere."""
     answer = client.ask("container", "inspect", name)
     if answer.status:
-        raise client.failure("inspect", answer, _NAME_IT if "no such" in answer.words.lower() else None)
+        failure = client.failure("inspect", answer)
+        raise Unknown(failure.code, failure.found, _NAME_IT) if "no such" in answer.words.lower() else failure
     try:
         (found,) = json.loads(answer.output)
         status, pid, settings = found["State"]["Status"], int(found["State"]["Pid"]), found["HostConfig"]
@@ -67,7 +75,9 @@ def inspect(client: Client, name: str, processes: Processes) -> Inspected:
     members = _members(name, pid, processes) if active and pid else set()
     words = f"the container {name} is {status}"
     state = State(words, members & {pid}, members, active, coming, published=published)
-    return Inspected(state, bool(settings.get("AutoRemove")))
+    labels = (found.get("Config") or {}).get("Labels") or {}
+    own_name = str(found.get("Name", name)).lstrip("/")
+    return Inspected(own_name, labels, status, state, bool(settings.get("AutoRemove")))
 
 
 def _is_cleaned_up(container_id: str, processes: Processes) -> bool:
@@ -91,29 +101,66 @@ def _members(name: str, pid: int, processes: Processes) -> set[int]:
     return processes.in_namespace("mnt", mounts)
 
 
-def named_by(arguments: list[str]) -> Named | None:
-    """The container that a command line runs or watches: that of an engine's client, or of podman's conmon."""
-    program, *words = arguments or [""]
-    if os.path.basename(program) == "conmon":
-        return Named("podman", words[words.index("-n") + 1]) if "-n" in words[:-1] else None
-    if os.path.basename(program) not in _ENGINES:
-        return None
-    words = [part for word in words for part in (word.split("=", 1) if word.startswith("--name=") else [word])]
-    verb = next((word for word in words if word in ("run", "exec", "compose", *_ON_ONE_CONTAINER)), None)
-    if verb == "run" and "--name" in words[:-1]:
-        return Named(program, words[words.index("--name") + 1])
-    names = [word for word in words[words.index(verb) + 1 :] if word[:1] != "-"] if verb in _ON_ONE_CONTAINER else []
-    return Named(program, names[0]) if len(names) == 1 else None
+def members(named: Named) -> list[Member]:
+    """The containers that a command of compose is about, except those that have done their work and ended well.
+
+    There are none for another command. Raises Refusal probe-blind.
+    """
+    if named.project is None:
+        return []
+    client = named.client()
+    listed = client.ask("ps", "--all", "--quiet", "--filter", _OF_COMPOSE)
+    if listed.status:
+        raise client.failure("ps", listed)
+    if not listed.output.split():
+        return []
+    # It fails if a container has gone meanwhile, and tells of the others all the same.
+    answer = client.ask("container", "inspect", *listed.output.split())
+    try:
+        return sorted(
+            Member(one["Name"].lstrip("/"), int(one["State"]["Pid"]))
+            for one in json.loads(answer.output or "[]")
+            if named.project.has(one["Config"]["Labels"])
+            and (one["State"]["Status"], one["State"]["ExitCode"]) != ("exited", 0)
+        )
+    except (ValueError, LookupError, TypeError, AttributeError):
+        found = "The container engine's answer about the containers of compose cannot be read."
+        raise Refusal("probe-blind", found, "Correct atlasdb_service_manager or atlasdb_manager_command.") from None
 
 
-def run_by(pids: set[int], processes: Processes) -> Named | None:
-    """The container that these main processes of a service run, by themselves or as a shell around the client."""
-    shells = {pid for pid in pids if os.path.basename(processes.program(pid)) in _SHELLS}
-    children = {one.pid for one in processes.all().values() if one.parent in shells} if shells else set()
-    for pid in sorted(pids | children):
-        if (named := named_by(processes.command_line(pid))) and (user := processes.user(pid)):
-            return named._replace(user=str(user["uid"] or ""))
-    return None
+def names(named: Named) -> list[str]:
+    """The containers that a command is about. Raises Refusal probe-blind."""
+    return [named.name] if named.name else [one.name for one in members(named)]
+
+
+def unclear(manager: str, named: Named | None) -> list[Slip]:
+    """The slip of naming a ``manager`` whose client does not show which container is the service."""
+    if named is None or named.name or os.path.basename(named.engine) != "docker":
+        return []
+    if named.project is None:
+        found = f"{manager} runs a container without a name, whose processes cannot be found."
+        return [Slip(found, "Add --name to its docker run, and restart it.", is_grave=True)]
+    running = [one.name for one in members(named) if one.pid]
+    found = f"{manager} runs several containers: {', '.join(running)}."
+    do = "Set atlasdb_service_manager: docker, and name the service's container in atlasdb_service_unit."
+    return [Slip(found, do, is_grave=True)] if len(running) > 1 else []
+
+
+def taken_along(manager: str, others: set[Member], processes: Processes) -> list[Slip]:
+    """The slip of a ``manager`` whose stop ends ``others`` too. Without its store a service cannot even be put back."""
+    running = sorted(one for one in others if one.pid)
+    if not running:
+        return []
+    inside = (pid for one in running for pid in _members(one.name, one.pid, processes))
+    has_store = any(_STORE.match(" ".join(processes.command_line(pid))) for pid in inside)
+    found = f"Stopping {manager} also stops the container {', '.join(one.name for one in running)}"
+    do = "Let the unit run and stop the service's container alone, or run compose up -d in a unit of Type=oneshot."
+    return [Slip(found + (", and with that a database." if has_store else "."), do, has_store)]
+
+
+def logs(client: Client, name: str, since: float | None) -> str:
+    """The end of what a container has printed, from the Unix time ``since``."""
+    return client.printed("logs", "--tail", "400", *(["--since", f"{since:.3f}"] if since else []), name)
 
 
 def through(state: State, container: Named | None, processes: Processes) -> State:
@@ -121,8 +168,12 @@ def through(state: State, container: Named | None, processes: Processes) -> Stat
     if container is None:
         return state
     try:
-        inner = inspect(Client([container.engine], container.user), container.name, processes).state
+        found = members(container)
+        name = container.name or _only([one for one in found if one.pid] or found)
+        inner = inspect(container.client(), name, processes).state if name else None
     except Refusal:  # the client has not made it yet, or has removed it
+        inner = None
+    if inner is None:
         return replace(state, published={})
     return replace(
         state,
@@ -132,3 +183,7 @@ def through(state: State, container: Named | None, processes: Processes) -> Stat
         hints={} if inner.main else state.hints,
         published=inner.published,
     )
+
+
+def _only(found: list[Member]) -> str:
+    return found[0].name if len(found) == 1 else ""

@@ -9,6 +9,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Any
 
+LOGGED = "Its manager has logged"
+
 
 @dataclass(frozen=True)
 class State:
@@ -101,6 +103,9 @@ class Manager:
     def before_start(self) -> None:
         """Clear any obstacle to a start that the last call of ``state`` found."""
 
-    def log_command(self, since: float | None) -> list[str]:
-        """What prints the end of the manager's log of the service, from the Unix time ``since``; empty without one."""
-        return []
+    def logs(self, since: float | None) -> dict[str, str]:
+        """The end of each log that the manager keeps of the service, from the Unix time ``since`` if it can tell.
+
+        The keys are the words that introduce a log in a refusal.
+        """
+        return {}

@@ -9,9 +9,14 @@ from __future__ import annotations
 import os
 import re
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers import engine
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers import command_lines, engine
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.client import Client
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.interface import Manager, State
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.interface import (
+    LOGGED,
+    Manager,
+    Slip,
+    State,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import Processes
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service import Service
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
@@ -21,6 +26,7 @@ _PROGRAM = re.compile(r"(?!all$|-)([^\s:*]+:)?[^\s:*]+")
 _STATUS = re.compile(r"(?m)^\S+ +(STOPPED|STARTING|RUNNING|BACKOFF|STOPPING|EXITED|FATAL)\b *(?:pid (\d+))?")
 _COMING = ("STARTING", "BACKOFF")
 _LOG_BYTES = 8000
+_STREAMS = {"stdout": LOGGED, "stderr": "Its standard error ends with"}
 _NAME_IT = "Set atlasdb_service_unit to one name that supervisorctl status shows: PROGRAM, or GROUP:PROGRAM."
 _REACH_IT = "Start supervisord, or say how it is reached, as in atlasdb_manager_command: supervisorctl -c FILE."
 
@@ -36,6 +42,7 @@ class Supervisord(Manager):
         self._client = Client(service.manager_command or ["supervisorctl"], service.manager_user)
         self._processes = processes
         self._coming = False
+        self._container: command_lines.Named | None = None
         self.start = self._client.command("start", self._name)
         self.stop = self._client.command("stop", self._name)
 
@@ -57,8 +64,12 @@ class Supervisord(Manager):
             coming=self._coming,
             hints={pid: "supervisord" for pid in main if not self._is_its_child(pid)},
         )
-        container = engine.run_by(main - set(state.hints), self._processes)
-        return engine.through(state, container, self._processes)
+        named = command_lines.run_by(main - set(state.hints), self._processes)
+        self._container = named if named and named.action == command_lines.RUNS else None
+        return engine.through(state, self._container, self._processes)
+
+    def slips(self) -> list[Slip]:
+        return engine.unclear(self._name, self._container)
 
     def _is_its_child(self, pid: int) -> bool:
         """Whether the number means the same here: a supervisord in a container counts otherwise."""
@@ -72,5 +83,13 @@ class Supervisord(Manager):
             # It would refuse the start, and may be at its last try with the hold.
             self._client.ask("stop", self._name)
 
-    def log_command(self, since: float | None) -> list[str]:
-        return self._client.command("tail", f"-{_LOG_BYTES}", self._name)
+    def logs(self, since: float | None) -> dict[str, str]:
+        """Without redirect_stderr each stream has a file of its own."""
+        return {words: self._tail(stream) for stream, words in _STREAMS.items()}
+
+    def _tail(self, stream: str) -> str:
+        text = self._client.printed("tail", f"-{_LOG_BYTES}", self._name, stream)
+        if text.startswith(f"{self._name}: ERROR ("):  # it has no such file, and before version 4 ends well even so
+            return ""
+        # Half a line may have half a secret.
+        return text.partition("\n")[2] if len(text.encode()) >= _LOG_BYTES else text

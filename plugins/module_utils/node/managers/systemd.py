@@ -14,9 +14,15 @@ from dataclasses import replace
 from typing import Any
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk, login
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers import engine
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers import command_lines, engine
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.client import Client
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.interface import Manager, Slip, State
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.command_lines import Named
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.interface import (
+    LOGGED,
+    Manager,
+    Slip,
+    State,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import Processes
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service import Service
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
@@ -31,9 +37,11 @@ _OTHER_KINDS = (
     ".automount", ".device", ".mount", ".path", ".scope", ".slice", ".socket", ".swap", ".target", ".timer",
 )  # fmt: skip
 _PULLED_IN = ("RequiredBy", "BoundBy", "WantedBy")
+_AT_STOP = ("ExecStop", "ExecStopPost")
+_AROUND = ("ExecStartPre", *_AT_STOP)
 _PROPERTIES = ",".join((
     "LoadState", "ActiveState", "SubState", "MainPID", "ControlGroup", "FragmentPath", "DropInPaths", "ExecStart",
-    "User", "TriggeredBy", *_PULLED_IN,
+    "User", "WorkingDirectory", "Environment", "TriggeredBy", *_PULLED_IN, *_AROUND,
 ))  # fmt: skip
 _COMING = ("activating", "reloading", "refreshing")
 _ARGUMENTS = re.compile(r"argv\[\]=(.*?) ; ")
@@ -47,9 +55,11 @@ _NAME_IT = "Correct atlasdb_service_unit; systemctl list-units --type=service --
 
 
 class Systemd(Manager):
+    """``container`` is the service's, if the inventory names that and not the unit; its engine is ``asked_by``."""
+
     start_ends = True
 
-    def __init__(self, service: Service, processes: Processes):
+    def __init__(self, service: Service, processes: Processes, container: str = "", asked_by: Client | None = None):
         if not _UNIT.fullmatch(service.unit):
             raise Refusal("probe-blind", f"{service.unit!r} is not a valid name of a systemd unit.", _NAME_IT)
         if service.unit.endswith(_OTHER_KINDS):
@@ -62,7 +72,8 @@ class Systemd(Manager):
         account = self._client.account
         self._uid, self._gid = (account.pw_uid, account.pw_gid) if account else (os.geteuid(), os.getegid())
         self._processes = processes
-        self._failed = False
+        self._wanted, self._asked_by = container, asked_by
+        self._failed = self._is_spent = False
         self._before: dict[str, Any] = {}
         self.start = self._client.command("start", self._unit)
         self.stop = self._client.command("stop", self._unit)
@@ -109,22 +120,41 @@ class Systemd(Manager):
         state = engine.through(state, self._container(found), self._processes)
         if not active and self._before.get("is_container"):
             state = replace(state, published=state.published or {})
-        facts = {"unit": self._unit, "user": self._user, "triggers": triggers}
+        facts = {"unit": self._unit, "user": self._user, "triggers": triggers, "container": self._wanted}
+        self._is_spent = found["SubState"] == "exited" and state.published is not None and not state.main
         return replace(state, facts={**facts, "is_container": state.published is not None})
 
     def _triggers(self, found: dict[str, str]) -> list[str]:
         return [name for name in _listed(found, "TriggeredBy") if self._is_up(name)]
 
-    def _container(self, found: dict[str, str]) -> engine.Named | None:
-        command = _ARGUMENTS.search(found.get("ExecStart", ""))
-        named = engine.named_by(command[1].split()) if command else None
-        running = engine.run_by({int(found.get("MainPID", 0))} - {0}, self._processes)
-        return running or (named._replace(user=found.get("User") or self._user) if named else None)
+    def _client_of(self, found: dict[str, str]) -> Named | None:
+        """What the unit runs by an engine's client. To follow a container's log is not yet to run it."""
+        running = command_lines.run_by({int(found.get("MainPID", 0))} - {0}, self._processes)
+        named = running or next(reversed(self._commands(found, "ExecStart")), None)
+        if named is None or named.action == command_lines.ENDS:
+            return None
+        around = [one.name for one in self._commands(found, *_AROUND)]
+        is_its_own = named.action == command_lines.RUNS or named.name in around
+        return named._replace(asked_by=self._asked_by) if is_its_own else None
 
-    def container(self) -> str | None:
-        """The name of the container that the unit runs, if it does."""
-        named = self._container(self._show())
-        return named.name if named else None
+    def _commands(self, found: dict[str, str], *keys: str) -> list[Named]:
+        """Those of the unit's commands under ``keys`` that are about containers."""
+        folder = found.get("WorkingDirectory", "").lstrip("!-") or "/"
+        variables = dict(one.split("=", 1) for one in _listed(found, "Environment") if "=" in one)
+        lines = [line.split() for key in keys for line in _ARGUMENTS.findall(found.get(key, ""))]
+        named = filter(None, (command_lines.named_by(line, folder, variables) for line in lines))
+        return [one._replace(user=found.get("User") or self._user, asked_by=self._asked_by) for one in named]
+
+    def _container(self, found: dict[str, str]) -> Named | None:
+        named = self._client_of(found)
+        return named._replace(name=self._wanted, project=None) if named and named.project and self._wanted else named
+
+    def client(self) -> Named | None:
+        """What the unit runs by an engine's client, if anything."""
+        return self._client_of(self._show())
+
+    def is_up(self) -> bool:
+        return self._is_up(self._unit)
 
     def exists(self) -> bool:
         return self._show("LoadState").get("LoadState") == "loaded"
@@ -140,11 +170,23 @@ class Systemd(Manager):
         return f"It is a unit of a user's systemd: set atlasdb_manager_user: {users[0]}."
 
     def slips(self) -> list[Slip]:
+        slips = self._of_containers()
         account = self._client.account
         if account is None or os.path.exists(os.path.join(_LINGERING, account.pw_name)):
-            return []
+            return slips
         found = f"The systemd of {account.pw_name} ends with that user's last session, and the service with it."
-        return [Slip(found, f"Run: loginctl enable-linger {account.pw_name}.", is_grave=False)]
+        return [*slips, Slip(found, f"Run: loginctl enable-linger {account.pw_name}.", is_grave=False)]
+
+    def _of_containers(self) -> list[Slip]:
+        found = self._show()
+        named = self._client_of(found) if found.get("ActiveState") == "active" else None
+        if named is None:
+            return []
+        if not self._wanted and (unclear := engine.unclear(self._unit, named)):
+            return unclear
+        own = [self._wanted] if self._wanted else engine.names(named)
+        stopped = {one for command in (named, *self._commands(found, *_AT_STOP)) for one in engine.members(command)}
+        return engine.taken_along(self._unit, {one for one in stopped if one.name not in own}, self._processes)
 
     def after_stop(self) -> dict:
         # An older systemd omits the properties that it does not know.
@@ -173,8 +215,11 @@ class Systemd(Manager):
         return self._show("ActiveState", unit).get("ActiveState") in ("active", "activating", "reloading")
 
     def _show(self, properties: str = _PROPERTIES, unit: str | None = None) -> dict[str, str]:
-        text = self._call("show", "-p", properties, unit or self._unit)
-        return dict(line.split("=", 1) for line in text.splitlines() if "=" in line)
+        found: dict[str, str] = {}
+        for line in self._call("show", "-p", properties, unit or self._unit).splitlines():
+            name, _equals, value = line.partition("=")
+            found[name] = f"{found[name]} {value}" if name in found else value  # each command has a line
+        return found
 
     def _call(self, *arguments: str) -> str:
         answer = self._client.ask(*arguments)
@@ -185,16 +230,26 @@ class Systemd(Manager):
         return answer.output
 
     def before_start(self) -> None:
+        if self._is_spent:  # it stays active after its container has ended, so a start would do nothing
+            self.start = self._client.command("restart", self._unit)
         if self._failed or self.starts_on_demand:
             # A unit may have reached its start limit. If the reset fails, the start reports the problem.
             with contextlib.suppress(Refusal):
                 self._call("reset-failed", *self._before.get("triggers", []), self._unit)
 
-    def log_command(self, since: float | None) -> list[str]:
+    def logs(self, since: float | None) -> dict[str, str]:
         begin = [f"--since=@{since:.3f}"] if since else []
         # With --since, --lines gives the first lines in some versions.
         unit = [f"_SYSTEMD_USER_UNIT={self._unit}", f"_UID={self._uid}"] if self._user else ["--unit", self._unit]
-        return ["journalctl", "--no-pager", "--quiet", "--output=cat", *(begin or ["-n", "400"]), *unit]
+        options = ["--no-pager", "--quiet", "--output=cat", *(begin or ["-n", "400"]), *unit]
+        logs = {LOGGED: Client(["journalctl"], "").printed(*options)}
+        with contextlib.suppress(Refusal):  # the journal is all that there is then
+            found = self._show()
+            # A client that has detached passes nothing on to the journal.
+            if found.get("SubState") == "exited" and (named := self._container(found)):
+                for name in engine.names(named)[:1]:
+                    logs[f"The container {name} has printed"] = engine.logs(named.client(), name, since)
+        return logs
 
     def has_barrier(self, marker: str) -> bool:
         written = disk.read(self._drop_in) == _drop_in_text(marker)
