@@ -64,7 +64,8 @@ def test_a_stop_that_ends_other_containers_is_told_and_refused_if_one_is_a_datab
 
 def test_a_container_that_is_named_by_its_id_outlasts_its_removal(node):
     docker_setups.compose_up_by_its_container(node)
-    node.await_serving().service["unit"] = node.sh(f"docker ps -q -f name={node.name}")
+    node.await_serving()
+    node.service["unit"] = node.sh(f"docker ps -q -f name={node.name}")
     assert migrate(node)["started"] and node.serves()
 
 
