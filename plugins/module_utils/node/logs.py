@@ -18,14 +18,13 @@ from collections.abc import Iterable
 from datetime import datetime, timezone
 from typing import NamedTuple
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import program, switching
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node import switching
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
 
 _READ_BYTES = 65536
 _END_BYTES = 256
 _KNOWN_LINES = 400
 _FILES = 3
-_LOG_SECONDS = 10
 _RECENT_SECONDS = 3600
 _NO_CAUSE = re.compile(r"\.(gz|zip|xz|zst|hprof|jfr)$|^(gc|requests?|access|metrics?|trace|audit)\b")
 _DATED = re.compile(r".{0,80}?(\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d)")
@@ -63,7 +62,7 @@ class Logs:
         sizes = {path: found.st_size for path, found in files.items() if found.st_size}
         texts = [_tail(path, 0, size) for path, size in list(sizes.items())[:_FILES]]
         if self._node.service.manager == "supervisord":  # the other managers print their log from a given time
-            texts += self._ask_manager(at).values()
+            texts += self._node.manager.logs(at).values()
         lines = [_checksum(line) for text in texts for line in text.splitlines()[-_KNOWN_LINES:]]
         self.marks = Marks(at, [(size, _end(path, size)) for path, size in sizes.items()], " ".join(lines))
         self._filled, self._emptied = set(sizes), set()
@@ -94,17 +93,7 @@ class Logs:
     def of_manager(self) -> dict[str, str]:
         """What is new in the manager's logs, by the words that introduce each."""
         since = self.marks.at if self.marks else time.time() - _RECENT_SECONDS
-        return {words: self._unknown(text, since) for words, text in self._ask_manager(since).items()}
-
-    def _ask_manager(self, since: float) -> dict[str, str]:
-        command = self._node.manager.log_command(since)
-        if not command:
-            return {}
-        try:
-            answer = program.ask(command, _LOG_SECONDS)
-        except OSError:  # there is no such program, or it hangs
-            return {}
-        return {"Its manager has logged": answer.output + answer.words}
+        return {words: self._unknown(text, since) for words, text in self._node.manager.logs(since).items()}
 
     def _files(self) -> dict[str, os.stat_result]:
         """The regular files at the places, the last written first.
