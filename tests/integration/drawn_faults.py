@@ -158,7 +158,8 @@ class Draw(NamedTuple):
         """The inventory with the procedure's options, and with what lets the fault be made."""
         folder, node = services.inventory.parent, services.nodes[self.node]
         common = {"timelock_quiet_seconds": 1, "timelock_timeout": 5, "timelock_store_timeout": 6}
-        common |= {"timelock_session_wait": 3, "atlasdb_start_timeout": 15, **dict(PROCEDURES[self.procedure].variables)}
+        common |= {"timelock_session_wait": 3, "atlasdb_start_timeout": 15}
+        common.update(PROCEDURES[self.procedure].variables)
         if self.procedure == "new list":
             common["timelock_server_urls"] = services.lab.timelock.urls[1:]
         own = behind_ssh(folder / "lost") if self.fault is connection_is_lost else {}

@@ -133,6 +133,7 @@ def test_skipped_fast_forward(lab, service):
 
 def test_one_node_left_running(lab, service):
     """Its leader goes on in its block, below what the others get from TimeLock."""
+    service.need_no_quorum()
     left = service.leader()
     others = [node for node in service.nodes if node is not left]
     for node in others:
@@ -189,6 +190,7 @@ def test_two_services_swapped(lab, started):
 
 def test_bound_put_back(lab, service):
     """A node that was left running revives when its very bound is put back, and issues what the others issue."""
+    service.need_no_quorum()
     left = service.leader()
     service.load(0, 1)
     bound = by_hand.bound(lab, service.name)

@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.container import Container
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.interface import Manager
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.pid_command import PidCommand
@@ -15,7 +17,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.sys
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import Processes
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service import Service
 
-MANAGERS = {
+MANAGERS: dict[str, Any] = {
     "systemd": Systemd,
     "sysvinit": SysVInit,
     "sls": Sls,

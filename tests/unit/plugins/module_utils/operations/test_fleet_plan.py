@@ -39,7 +39,7 @@ def test_of_a_timelock_that_was_not_asked_nothing_is_said(monkeypatch):
         "stores": [{"service": "orders", "kvs": {}, "new_login": None, **lists}], "host_looks": [],
         "playing": ["orders-1", "orders-2", "orders-3"],
         "servers": [], "known_clients": [], "direction": "migrate", "timeout": 1,
-        "history_hours": 0,
+        "history_hours": 0, "store_timeout": 0,
     }  # fmt: skip
     told = fleet_status(fleet_plan.fleet_plan(params, check_mode=False))
     status = told["services"]["orders"]

@@ -32,7 +32,7 @@ def end(**more) -> dict:
         "ts": str(TS), "restored_to": None, "fresh_before_start": str(TS + 3), "outage_seconds": 10.5,
         "window_seconds": 15.25, "expected_seconds": None, "down_since": None,
         "failure": None, "left": None,
-        "serving": None,
+        "serving": None, "now": None, "nodes": None, "evidence": {}, "command": None, "watched_seconds": None,
         "turned_back": False, "accepted_unproven": None, **more,
     }  # fmt: skip
 
