@@ -17,6 +17,7 @@ extends_documentation_fragment:
   - atlasdb.timelock.attributes
 attributes:
   check_mode:
+    description: Gathers the same facts.
     support: full
   diff_mode:
     description: Nothing is changed.

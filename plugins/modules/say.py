@@ -22,6 +22,7 @@ extends_documentation_fragment:
   - atlasdb.timelock.attributes
 attributes:
   check_mode:
+    description: Shows the same lines.
     support: full
   diff_mode:
     description: Nothing is changed.

@@ -18,8 +18,8 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.internal_variable
 
 NAME = "atlasdb.timelock"
 _PLAYBOOK = re.compile(r"(\w+)\.yml\b(.*)", re.DOTALL)
-_OF_A_PROCEDURE = re.compile(r"timelock_(rename_to|lost|highest_issued|rehearse_rolling)=\S*")
-"""The extra variables that a printed command has itself, if it needs them."""
+_OF_A_PROCEDURE = re.compile(r"timelock_(rename_to|lost|highest_issued|rehearse_rolling|plan_file)=\S*")
+"""The extra variables that belong to one procedure. A printed command has those that it needs."""
 _ACCESS = {
     "remote_user": ("--user", "DEFAULT_REMOTE_USER"),
     "private_key_file": ("--private-key", "DEFAULT_PRIVATE_KEY_FILE"),

@@ -215,6 +215,19 @@ def test_only_one_of_several_nodes_issues_and_all_can_be_asked(lab, service):
     assert by_hand.bound(lab, three.name) == 1_010_001
 
 
+def test_a_leader_serves_only_while_a_quorum_of_the_nodes_lives(service):
+    three = service(nodes=3, leader=True)
+    before, leader = three.nodes[0].fresh(), three.leader()
+    one, another = (node for node in three.nodes if node is not leader)
+    for node in (one, another):
+        node.kill()
+    wait_for(lambda: leader.health() == "no quorum", "it stays healthy")
+    with pytest.raises(TimeoutError):
+        leader.fresh(timeout=0.5)
+    one.start()
+    assert leader.fresh() > before
+
+
 @pytest.mark.parametrize("end", ["kill", "stop"])
 def test_a_new_leader_reads_the_bound_again(lab, service, end):
     three = service(nodes=3, leader=True)

@@ -218,7 +218,8 @@ def _failed(plan: dict, service: dict, end: dict, voice: dict, now: dict | None,
     """What the last screen says of a service that has not gone its way."""
     goal, refusals = TO_BE.get(service["todo"], MIGRATED), [*service["refusals"], *plan["refusals"]]
     if end["outcome"] == REFUSED:
-        result = "The plan has refused it, and nothing was touched."
+        more = f" All {len(refusals)} reasons are in the report." if len(refusals) > 1 else ""
+        result = f"The plan has refused it, and nothing was touched.{more}"
     elif end["outcome"] == NOT_BEGUN:
         result = "The run has not begun with it."
     elif (end["failure"] or {}).get("step") in AFTER_THE_STEPS:
