@@ -354,23 +354,17 @@ def last_reading(plan: dict, hostvars: Mapping) -> dict:
     """The ``nodes`` to read at the end of a run, the ``seconds`` to wait before, and whether it ``is_urgent``."""
     names = verdict.to_read_again(plan)
     voices = {name: _voice(plan["services"][name], hostvars) for name in names}
-    seconds = steadiness.seconds_to_wait(voices, _steady_seconds(plan, names, hostvars), time.time())
+    seconds = steadiness.seconds_to_wait(voices, time.time())
     nodes = [node for name in names for node in plan["services"][name]["nodes"]]
     return {"nodes": nodes, "seconds": ceil(seconds), "is_urgent": steadiness.is_urgent(voices)}
 
 
-def _reading(plan: dict, hostvars: Mapping) -> verdict.Reading | None:
+def _reading(plan: dict, hostvars: Mapping) -> dict | None:
     """The last reading, if this run has taken one. A service that it lacks could not be read."""
     kept = hostvars["localhost"].get("timelock_last_reading") or {}
     if kept.get("run_id") != plan["run_id"]:
         return None
-    names = verdict.to_read_again(plan)
-    return verdict.Reading({name: kept["services"].get(name) for name in names}, _steady_seconds(plan, names, hostvars))
-
-
-def _steady_seconds(plan: dict, names: list, hostvars: Mapping) -> dict:
-    seen = as_seen_here(hostvars)
-    return {name: float(seen[plan["services"][name]["coordinator"]]["timelock_steady_seconds"]) for name in names}
+    return {name: kept["services"].get(name) for name in verdict.to_read_again(plan)}
 
 
 def _voice(service, hostvars):

@@ -230,6 +230,10 @@ ended:
   description: When the step ended, in seconds since 1970.
   returned: always
   type: float
+steady_seconds:
+  description: For how long after RV(ended) the nodes must serve, if this was the last step.
+  returned: always
+  type: float
 hooks_undone:
   description: The first nodes whose tasks after the start have failed, each with the reason.
   returned: for O(step=restart_first) and O(step=migrated)

@@ -42,5 +42,6 @@ def handover_step(options: Result, run: Run) -> Result:
     except Exception as error:
         # It has no code, so the outcome counts as unknown.
         failure = {"failed": True, "msg": f"{options['step']}: {error}", "exception": traceback.format_exc()}
-    more = {"step": do.part_of, "diff": do.diffs, "ended": time.time()}
+    more = {"step": do.part_of, "diff": do.diffs}
+    seen.ended, seen.steady_seconds = time.time(), given.known.steady_seconds
     return {**vars(seen), **failure, "changed": do.changed, **{key: value for key, value in more.items() if value}}

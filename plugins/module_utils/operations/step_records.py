@@ -159,6 +159,7 @@ class Seen:
     document: Result = NOTHING
     at = 0.0
     ended = 0.0
+    steady_seconds = 0.0
     parts: Mapping[str, Result] = NOTHING
     ts = ""
     ts_above = ""

@@ -6,8 +6,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Any
+from typing import Any, Mapping, NamedTuple
 
 from ..refusal import Refusal
 from .node_state import SERVING, UNKNOWN, NodeState, in_words, some_of, states_of
@@ -17,12 +16,25 @@ Voice = Mapping[str, Any]
 """What a service's coordinator has recorded; see verdict.voice_of."""
 
 
-def up_since(voice: Voice) -> float | None:
-    """When the steps ended, by the controller's clock, if they have started all nodes or put them back."""
-    left = voice.get("timelock_left") or {}
-    if left:
-        return left.get("ended") if left.get("as_it_was") and left.get("way") != "untouched" else None
-    return (voice.get("timelock_released") or {}).get("ended")
+class Watch(NamedTuple):
+    """From when, by the controller's clock, and for how many ``seconds`` the nodes of a service must serve."""
+
+    since: float
+    seconds: float
+
+    @classmethod
+    def of(cls, voice: Voice) -> Watch | None:
+        """From the last step; None unless the steps have started all nodes, or put them back."""
+        left = voice.get("timelock_left")
+        if left and (not left.get("as_it_was") or left.get("way") == "untouched"):
+            return None
+        last = left or voice.get("timelock_released") or {}
+        return cls(last["ended"], last["steady_seconds"]) if "ended" in last else None
+
+    def passed(self, states: Mapping[str, NodeState]) -> float:
+        """How much of it had passed when the nodes were read."""
+        read_at = min((one.read_at for one in states.values() if one.read_at), default=self.since)
+        return min(self.seconds, max(0.0, read_at - self.since))
 
 
 def is_urgent(voices: Mapping[str, Voice]) -> bool:
@@ -30,29 +42,22 @@ def is_urgent(voices: Mapping[str, Voice]) -> bool:
     return any((voice.get("timelock_left") or {}).get("as_it_was") is False for voice in voices.values())
 
 
-def seconds_to_wait(voices: Mapping[str, Voice], steady_seconds: Mapping[str, float], now: float) -> float:
+def seconds_to_wait(voices: Mapping[str, Voice], now: float) -> float:
     """The time until the last service has served for long enough; none while a failed one waits for the operator."""
-    if is_urgent(voices):
-        return 0.0
-    ends = [since + steady_seconds[name] for name, voice in voices.items() if (since := up_since(voice))]
-    return max([now, *ends]) - now
+    watches = [] if is_urgent(voices) else filter(None, map(Watch.of, voices.values()))
+    return max([now, *(watch.since + watch.seconds for watch in watches)]) - now
 
 
-def watched_for(plan: Mapping[str, Any], voice: Voice, steady_seconds: float) -> int | None:
+def watched_for(plan: Mapping[str, Any], voice: Voice) -> int | None:
     """For how many seconds the nodes had served when the ``plan`` read them, if that is less than they should."""
-    seconds = _watched(states_of(plan), voice)
-    return int(seconds) if seconds < steady_seconds else None
+    watch, states = Watch.of(voice), states_of(plan)
+    return int(watch.passed(states)) if watch and watch.passed(states) < watch.seconds else None
 
 
-def unsteady(plan: Mapping[str, Any], voice: Voice, steady_seconds: float) -> Refusal | None:
+def unsteady(plan: Mapping[str, Any], voice: Voice) -> Refusal | None:
     """Why the nodes, as the ``plan`` has read them, have not all served since the steps ended."""
-    states = states_of(plan)
-    return not_all_up(states, min(steady_seconds, _watched(states, voice)))
-
-
-def _watched(states: Mapping[str, NodeState], voice: Voice) -> float:
-    since, read = up_since(voice), [one.read_at for one in states.values() if one.read_at]
-    return max(0.0, min(read) - since) if since and read else 0.0
+    watch, states = Watch.of(voice), states_of(plan)
+    return not_all_up(states, watch.passed(states) if watch else 0.0)
 
 
 def not_all_up(states: Mapping[str, NodeState], seconds: float) -> Refusal | None:

@@ -6,8 +6,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import NamedTuple
+from typing import Mapping, NamedTuple, Optional
 
 from ..bound import ACTIVE
 from ..printable import printable
@@ -85,14 +84,8 @@ def _has_ended_well(voice: dict) -> bool:
     return "timelock_failure" not in voice and bool(released.get("epoch")) and not released.get("failed")
 
 
-class Reading(NamedTuple):
-    """The services at the end of a run: plans by name as status.yml makes them, or None where that has failed.
-
-    ``steady_seconds`` says for each how long its nodes must have served.
-    """
-
-    services: Mapping[str, dict | None]
-    steady_seconds: Mapping[str, float]
+Reading = Mapping[str, Optional[dict]]
+"""The services at the end of a run: plans by name as status.yml makes them, or None where that has failed."""
 
 
 class Terminal(NamedTuple):
@@ -130,9 +123,9 @@ def verdict(
             end["outcome"] = _WOULD.get(service["todo"], WOULD_MIGRATE)
         if name in plan["left_out"]:
             end["outcome"] = LEFT_OUT
-        if reading and name in reading.services:
-            now = reading.services[name]
-            end.update(_confirmed(service, voices[name], end, now, reading.steady_seconds[name]))
+        if reading and name in reading:
+            now = reading[name]
+            end.update(_confirmed(service, voices[name], end, now))
         else:
             now = None if outcome(service, voices[name]) in (FAILED, *_done(service)) else service
         ends[name] = {**end, **_as_read(now)}
@@ -156,17 +149,17 @@ def _done(service: dict) -> tuple:
     return (DONE.get(service["todo"], MIGRATED),) if service["todo"] in MOVES else ()
 
 
-def _confirmed(service: dict, voice: dict, end: dict, now: dict | None, steady_seconds: float) -> dict:
+def _confirmed(service: dict, voice: dict, end: dict, now: dict | None) -> dict:
     """What the last reading, ``now``, changes of the ``end`` that the steps have come to."""
     was_moved = end["outcome"] in _done(service)
     if now is None:
         wrong: Refusal | None = Refusal("node-lost", "The last reading has failed.", "See Ansible's error above.")
     else:
-        wrong = _elsewhere(service, now, was_moved) or unsteady(now, voice, steady_seconds)
+        wrong = _elsewhere(service, now, was_moved) or unsteady(now, voice)
     if was_moved and wrong:
         return {"outcome": FAILED, "failure": {"step": "verdict", **_told(wrong.result())}}
     if was_moved and now:
-        return {"watched_seconds": watched_for(now, voice, steady_seconds)}
+        return {"watched_seconds": watched_for(now, voice)}
     if not wrong and end["turned_back"]:
         return {"left": f"{end['left']}: the service serves as before"}
     if not wrong and (voice.get("timelock_left") or {}).get("as_it_was") and end["left"].startswith(WAS_PUT_BACK):

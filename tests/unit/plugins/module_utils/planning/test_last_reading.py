@@ -17,7 +17,6 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.node_sta
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.status import status_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.steadiness import seconds_to_wait
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.verdict import (
-    Reading,
     Terminal,
     to_read_again,
     verdict,
@@ -26,13 +25,14 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Re
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 STEPS_ENDED, STEADY = 1000.0, 30.0
-DONE = {"timelock_lock": {"epoch": 1}, "timelock_released": {"epoch": 1, "ended": STEPS_ENDED}}
+TIMES = {"ended": STEPS_ENDED, "steady_seconds": STEADY}
+DONE = {"timelock_lock": {"epoch": 1}, "timelock_released": {"epoch": 1, **TIMES}}
 FAILED = {
     "timelock_lock": {"epoch": 1},
     "timelock_intent": {"document": {"unfinished": True}},
     "timelock_failure": {"step": "read", **Refusal("bound-moved", "It moved.").result()},
 }
-PUT_BACK = {**FAILED, "timelock_left": {"way": "back", "as_it_was": True, "words": "put back", "ended": STEPS_ENDED}}
+PUT_BACK = {**FAILED, "timelock_left": {"way": "back", "as_it_was": True, "words": "put back", **TIMES}}
 LEFT_HELD = {**FAILED, "timelock_left": {"way": "forward", "as_it_was": False, "words": "no node was put back"}}
 
 MIGRATED = fleets.invalidated(record=fleets.record(unfinished=False, holder=None, outcome="migrated"))
@@ -57,7 +57,7 @@ def run_of(services):
 
 def ended(voice, now):
     plan = run_of({"orders": read(LEADERS, EMBEDDED)})
-    reading = Reading({"orders": now}, {"orders": STEADY})
+    reading = {"orders": now}
     return verdict(plan, {"orders": voice}, {}, False, reading, Terminal(command_for=lambda do: do))
 
 
@@ -110,12 +110,12 @@ def test_nodes_are_grouped_by_their_state_and_many_are_counted():
 
 @pytest.mark.parametrize(
     ("other", "seconds"),
-    [({}, 20), (PUT_BACK, 20), ({"timelock_released": {"ended": STEPS_ENDED + 5}}, 25), (LEFT_HELD, 0)],
+    [({}, 20), (PUT_BACK, 20), ({"timelock_released": {**TIMES, "ended": STEPS_ENDED + 5}}, 25), (LEFT_HELD, 0)],
 )
 def test_a_run_waits_once_for_its_last_service_and_not_while_one_is_left_down(other, seconds):
-    voices, steady = {"orders": DONE, "users": other}, {"orders": STEADY, "users": STEADY}
-    assert seconds_to_wait(voices, steady, STEPS_ENDED + 10) == seconds
-    assert seconds_to_wait(voices, steady, STEPS_ENDED + 99) == 0
+    voices = {"orders": DONE, "users": other}
+    assert seconds_to_wait(voices, STEPS_ENDED + 10) == seconds
+    assert seconds_to_wait(voices, STEPS_ENDED + 99) == 0
 
 
 def test_a_run_reads_again_what_it_was_to_move_and_what_was_not_up():
@@ -183,7 +183,7 @@ def test_of_forty_failed_services_the_screen_has_those_that_are_down_the_count_a
     now = {**failed, "later": up}
     plan = run_of({name: {**before, "service": name} for name in now})
     voices = {**dict.fromkeys(failed, PUT_BACK), "later": {}}
-    told = verdict(plan, voices, {}, False, Reading(now, dict.fromkeys(now, STEADY)))
+    told = verdict(plan, voices, {}, False, now)
     waiting, count, first, *_more = screen = told["last_screen"]
     assert len(screen) <= 23 and len(told["failures"]) == 41
     assert waiting == "Not begun: later." and first.startswith("s30 is down.")
