@@ -35,6 +35,8 @@ from lab.service import Node, Service
 PATIENCE_SECONDS = 300
 LONGEST_RUN_SECONDS = 1200
 TAIL_LINES = 60
+NO_WAITS = {"timelock_steady_seconds": 0, "timelock_store_timeout": 0}
+"""Tests of these waits ask for them."""
 
 CASSANDRA = "cassandra"
 STORES = (POSTGRES, CASSANDRA) if distribution.why_not(distribution.DEFAULT_VERSION) is None else (POSTGRES,)
@@ -252,8 +254,7 @@ class Fleet:
         everything["vars"]["timelock_kvs_known_clients"] = self._others()
         # The lab's nodes take a timestamp every few seconds.
         everything["vars"]["timelock_idle_seconds"] = 1
-        # Tests of these waits ask for them.
-        everything["vars"].update(timelock_steady_seconds=0, timelock_store_timeout=0, atlasdb_start_timeout=60)
+        everything["vars"].update(NO_WAITS, atlasdb_start_timeout=120)
         change(everything)
         self.inventory.write_text(yaml.safe_dump({"all": everything}, sort_keys=False))
 

@@ -12,7 +12,7 @@ from pathlib import Path
 import yaml
 
 import hosts_here
-from fleet import Fleet
+from fleet import NO_WAITS, Fleet
 from lab.hosts.lab import HostLab
 
 
@@ -21,6 +21,7 @@ class HostFleet(Fleet):
 
     def write(self, change: Callable[[dict], object] = lambda everything: None) -> None:
         everything = self.lab.inventory(self.services)
+        everything["vars"].update(NO_WAITS)
         change(everything)
         self.inventory.write_text(yaml.safe_dump({"all": everything}, sort_keys=False))
 
