@@ -125,7 +125,9 @@ def _effects_among(tasks):
 STEP = "handover_step"
 """The module of a whole step, which says what effects that has, and can have no others."""
 
-HARMLESS = ("debug", "fail", "set_fact", "set_stats", "import_role", "include_role", "import_tasks", "include_tasks")
+HARMLESS = (
+    "debug", "fail", "pause", "set_fact", "set_stats", "import_role", "include_role", "import_tasks", "include_tasks",
+)  # fmt: skip
 """Modules of Ansible's own that change nothing outside a run."""
 
 LOOKS = (

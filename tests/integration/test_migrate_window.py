@@ -187,7 +187,7 @@ def test_a_service_that_fails_after_the_invalidation_is_held_and_goes_forward(st
     service = story.faults.service(name)
     said = "{}: in step '{}': {}: ".format(service.name, *LEFT_HELD[name])
     assert any(line.startswith(said) for line in story.first.verdict), story.first.tail
-    assert any(f"{service.name}: the store is invalidated" in line for line in story.first.verdict)
+    assert f"{service.name}: no node was put back, since the store is invalidated." in story.first.verdict
     assert story.stores[name] == INVALIDATED
     assert story.modes[service.nodes[1].name] is None, "a node was started after the first one had failed"
 

@@ -86,7 +86,8 @@ def _said(run, service: Service) -> list[str]:
 @pytest.mark.parametrize("make", REPAIRED, ids=lambda make: make.__name__)
 def test_status_knows_what_was_done_by_hand_and_says_what_to_type(story, make):
     row, *others = _said(story.status, story.named[make])
-    assert " by hand, down " in row and row.endswith("repair.yml")
+    assert " by hand, down " in row and row.endswith("see proof-missing")
+    assert any("When that is fixed, type: " in line and line.endswith("repair.yml") for line in others), others
     word = "invalidated by hand" if make is rest else "migrated by hand, as AtlasDB's document says"
     assert any(f"note: {word}" in line for line in others), others
 
@@ -185,7 +186,7 @@ def test_a_service_that_was_taken_back_and_then_invalidated_by_hand_is_repaired(
         services.await_more_timestamps()
         rest(services, service)
         line = _status(services, service)
-        assert " by hand, down " in line and line.endswith("repair.yml")
+        assert " by hand, down " in line and line.endswith("see proof-missing")
         run = services.play("repair.yml", *ACCEPTED)
         assert run.ok, run.tail
         services.assert_migrated()

@@ -218,7 +218,8 @@ class Systemd(Manager):
         found: dict[str, str] = {}
         for line in self._call("show", "-p", properties, unit or self._unit).splitlines():
             name, _equals, value = line.partition("=")
-            found[name] = f"{found[name]} {value}" if name in found else value  # each command has a line
+            # Each command has a line of its own.
+            found[name] = f"{found[name]} {value}" if name in found and name.startswith("Exec") else value
         return found
 
     def _call(self, *arguments: str) -> str:
