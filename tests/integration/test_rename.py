@@ -187,7 +187,7 @@ def test_a_rename_that_was_killed_before_it_held_a_node_can_be_given_up(lab, tmp
         finally:
             for number in killed:
                 lab.timelock.start_node(number)
-        assert not failing.ok and "put back: the service runs as before" in failing.tail, failing.tail
+        assert not failing.ok and f"{service.name}: put back." in failing.verdict, failing.tail
         assert services.migrate().changed == {}
         services.assert_migrated()
 

@@ -163,8 +163,8 @@ def test_repairs_killed_after_each_effect_one_after_the_other_leave_what_the_nex
             kill_at(services, "repair.yml", moment, *ACCEPTED)
             if moment.startswith("after-report"):
                 continue  # it had ended
-            line = _said(services.play("status.yml"), service)[0]
-            assert "repair.yml" in line or "migrate.yml" in line, line
+            lines = _said(services.play("status.yml"), service)
+            assert any(", type: " in line and line.endswith(("repair.yml", "migrate.yml")) for line in lines), lines
         run = services.play("repair.yml", *ACCEPTED)
         assert run.ok, run.tail
         services.assert_migrated()
