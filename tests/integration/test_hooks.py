@@ -141,8 +141,7 @@ def test_a_service_is_not_migrated_before_its_second_node_has_joined_its_load_ba
     service, (first, second) = story.joining, story.joining.nodes
     said = f"hook-failed: atlasdb_after_start_tasks failed on {second.name}: {REFUSAL}. Fix the task"
     assert any(line.startswith(f"{service.name}: in step 'restart_others': {said}") for line in story.first.verdict)
-    serves = f"{first.name} serves; {second.name} serves, and its tasks after the start failed."
-    assert any(line.endswith(serves) for line in story.first.verdict), story.first.verdict
+    assert any(line.startswith(f"{service.name}: failed, and is up,") for line in story.first.verdict)
     assert _modes(service, "timelock").items() <= story.modes.items()
     assert story.joined == {first.name}
     assert _ended(story.second, service) == "migrated", story.second.tail
@@ -164,7 +163,7 @@ def test_no_node_is_held_once_the_first_is_lost_on_the_way_out_of_its_load_balan
         f"{story.lost.name}: in step 'stop': node-lost: The node {story.lost.nodes[0].name} was left out of this step."
     )
     assert any(line.startswith(said) for line in story.first.verdict), story.first.verdict
-    assert any("those that had left a load balancer are out of it" in line for line in story.first.verdict)
+    assert any("Those that had left a load balancer are out of it" in line for line in story.first.verdict)
     assert _modes(story.lost, "leader").items() <= story.modes.items()
     assert _ended(story.second, story.lost) == "migrated", story.second.tail
 

@@ -31,11 +31,12 @@ def _last(services: Fleet, ending: str) -> Path:
 
 
 def _begun_until(services: Fleet, run: Run, moment: str, step: str) -> None:
-    """Until two services are in the step, of which one waits at the moment."""
+    """Until two services have done something in the step, of which one waits at the moment."""
     run.wait_at(moment)
 
     def in_step() -> set:
-        return {line["service"] for line in _journal(_last(services, "jsonl")) if line["step"] == step}
+        lines = _journal(_last(services, "jsonl"))
+        return {line["service"] for line in lines if line["step"] == step and line["came"] != "begun"}
 
     wait_for(lambda: len(in_step()) == 2, f"two services in {step}")
 
