@@ -24,6 +24,9 @@ CIPHERS_OF_JAVA = "DEFAULT:!RC4:!3DES:@SECLEVEL=0"
 PARTIAL_CHAIN, NO_CHECK_TIME = 0x80000, 0x200000
 """OpenSSL's X509_V_FLAG_*, which not every Python names."""
 
+_VERIFY_CODES = {"certificate is not yet valid": 9, "certificate has expired": 10}
+"""OpenSSL's X509_V_ERR_*. 1 is that of any other fault."""
+
 _BROKEN_SIGNATURES = ("1.2.840.113549.1.1.2", "1.2.840.113549.1.1.3", "1.2.840.113549.1.1.4", "1.3.14.3.2.3")
 """MD2, MD4 and MD5."""
 
@@ -79,6 +82,7 @@ def _check_chain(connection: Any) -> None:
         if fault:
             error = ssl.SSLCertVerificationError(ssl.SSL_ERROR_SSL, f"certificate verify failed: {fault}")
             error.verify_message, error.reason = fault, "CERTIFICATE_VERIFY_FAILED"
+            error.verify_code = _VERIFY_CODES.get(fault, 1)
             raise error
 
 

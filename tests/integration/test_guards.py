@@ -294,7 +294,7 @@ GUARDS = {
     ),
     "a_hold_must_be_unchanged": Guard("node/hold.py", "not is_intact(beside, marker)", SWITCHING),
     "a_hold_must_be_unchanged_after_the_look_too": Guard(
-        "node/offline.py", "hold.require_intact(node.install, marker)", SWITCHING, "pass",
+        "node/offline.py", "    require_held(node, marker)", SWITCHING, "    pass",
     ),
     "the_processes_of_before_must_be_gone": Guard(
         "node/probe.py", "self._remembered(remembered, everything) | self._alike", OWNERSHIP, "self._alike",
