@@ -161,7 +161,9 @@ class Draw(NamedTuple):
         common |= {"timelock_session_wait": 3, "atlasdb_start_timeout": 15}
         common.update(PROCEDURES[self.procedure].variables)
         if self.procedure == "new list":
-            common["timelock_server_urls"] = services.lab.timelock.urls[1:]
+            # The same three servers, one of them by another name: whichever leads is on the list.
+            first, *others = services.lab.timelock.urls
+            common["timelock_server_urls"] = [first.replace("127.0.0.1", "localhost"), *others]
         own = behind_ssh(folder / "lost") if self.fault is connection_is_lost else {}
         for hook in ("before_stop", "after_start") if self.fault.__name__.startswith("hook") else ():
             (folder / f"{hook}.yml").write_text(

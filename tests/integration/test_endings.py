@@ -69,6 +69,7 @@ def test_a_service_whose_nodes_all_die_on_timelock_is_called_down_and_can_be_rol
         services.assert_as_before()
 
 
+@pytest.mark.long("faults")
 def test_one_node_that_dies_after_the_last_wave_fails_the_run_and_the_printed_command_starts_it(lab, tmp_path):
     with fleet(lab, tmp_path, 3) as services:
         (service,), (first, bad, last) = services.services, services.nodes
@@ -164,6 +165,7 @@ def test_a_rename_whose_first_node_does_not_start_comes_back_by_itself(lab, tmp_
         services.assert_migrated()
 
 
+@pytest.mark.long("faults")
 def test_a_store_that_restarts_while_the_service_is_down_is_waited_for(lab, tmp_path):
     with fleet(lab, tmp_path, 2) as services:
         services.set(timelock_store_timeout=60, timelock_session_wait=3)

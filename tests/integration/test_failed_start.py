@@ -101,6 +101,7 @@ def test_the_run_says_first_that_the_service_is_up_and_its_report_has_the_outage
         assert failed_starts.advice(services) == ["migrate.yml"]
 
 
+@pytest.mark.long("faults")
 def test_without_the_way_back_a_corrected_inventory_gives_the_switched_node_the_right_file(lab, tmp_path):
     with fleet(lab, tmp_path, 2, managers=("command",), rate=2) as services, socket.socket() as silent:
         silent.bind(("127.0.0.1", 0))
@@ -129,6 +130,7 @@ def test_without_the_way_back_a_corrected_inventory_gives_the_switched_node_the_
         services.assert_as_before()
 
 
+@pytest.mark.long("faults")
 def test_a_way_back_that_fails_too_says_both_causes_and_its_advice_brings_the_service_up(lab, tmp_path):
     with fleet(lab, tmp_path, 1, rate=2) as services:
         (service,), (node,) = services.services, services.nodes
@@ -188,6 +190,7 @@ def test_a_run_that_is_killed_on_its_own_way_back_is_ended_by_what_status_names(
         services.assert_as_before()
 
 
+@pytest.mark.long("faults")
 def test_nodes_that_start_together_roll_back_only_if_none_serves(lab, tmp_path):
     with fleet(lab, tmp_path, 2, 2, 2, rate=2) as services:
         none, one, both = services.services

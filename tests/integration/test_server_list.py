@@ -105,6 +105,7 @@ def migrated(lab, tmp_path, urls):
         yield services
 
 
+@pytest.mark.long("faults")
 def test_no_node_is_stopped_while_another_is_down_and_the_run_fails_until_all_serve(migrated, urls, tmp_path):
     (service,), (first, second) = migrated.services, migrated.nodes
     serving = second.process()
@@ -151,6 +152,7 @@ def test_no_node_is_stopped_while_another_is_down_and_the_run_fails_until_all_se
     migrated.assert_migrated()
 
 
+@pytest.mark.long("faults")
 def test_a_rename_that_began_after_the_plan_keeps_its_held_node_off_the_old_namespace(migrated, urls):
     (service,), (_first, second) = migrated.services, migrated.nodes
     as_they_are = json.dumps({"timelock_server_urls": urls})

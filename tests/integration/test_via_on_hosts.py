@@ -18,6 +18,8 @@ from host_fleet import HostFleet, host_fleet
 from lab.hosts import network
 from lab.hosts.host import Host
 
+pytestmark = pytest.mark.long("hosts")
+
 GATE = "gate"
 LOST_IN = {"migrate.yml": ("fast_forward", "invalidate"), "reverse.yml": ("reverse_restore",)}
 """Steps that change something in TimeLock or the store. In each the gate is lost once, until that run has ended."""
