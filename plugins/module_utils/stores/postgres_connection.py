@@ -62,7 +62,7 @@ _ADVICE = {
     "client certificate|certificate authentication failed": f"Give client_cert and client_key with {_OVERRIDES}, as"
     " files on the controller.",
     "pg_hba.conf.*(no encryption|SSL off)": "Allow that address in the server's pg_hba.conf, or name a host that is"
-    f" allowed in timelock_via. If its line there is hostssl, set sslmode in {_OVERRIDES}.",
+    f" allowed in timelock_via. If its line there is hostssl, turn TLS on with {_OVERRIDES}.",
     "pg_hba.conf": "Allow that address in the server's pg_hba.conf, or name a host that is allowed in timelock_via.",
     'database ".*" does not exist|no such database': f"Correct database, hosts or port with {_OVERRIDES}: they must"
     " lead to the service's database.",

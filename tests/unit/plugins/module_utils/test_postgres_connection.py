@@ -35,7 +35,7 @@ def test_no_kerberos_ticket_replaces_tls_and_a_missing_password_is_called_that(m
         ("FATAL:  no more connections allowed (max_client_conn)", "max_client_conn"),
         ("FATAL:  no such database: order", "Correct database"),
         ("FATAL:  the database system is starting up", "Wait until"),
-        ('FATAL:  no pg_hba.conf entry for host "10.0.0.9", user "o", database "o", no encryption', "sslmode"),
+        ('FATAL:  no pg_hba.conf entry for host "10.0.0.9", user "o", database "o", no encryption', "TLS on"),
         ("failed to resolve host 'db': [Errno -2] Name or service not known", "Make that name known"),
     ],
 )
