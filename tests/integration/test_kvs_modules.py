@@ -238,8 +238,8 @@ def test_sessions_are_waited_for_and_the_proof_is_younger_than_their_end(databas
     arguments = {"kvs": database.kvs, "service": "orders", "seen_before": True, **handover.run}
     result = call(kvs_sessions_info, **arguments)
     assert (len(result["sessions"]), result["proof"]) == (1, None)
-    session.execute("SET idle_session_timeout = '400ms'")
     began = stamp_now()
+    session.execute("SET idle_session_timeout = '400ms'")
     result = call(kvs_sessions_info, wait=10.0, **arguments)
     assert result["sessions"] == []
     assert result["proof"]["taken"]["boot"] - began["boot"] > 0.3
