@@ -19,10 +19,10 @@ class Part(NamedTuple):
 
 
 PARTS = {
-    "faults": Part("rarer faults and refusals of each procedure, on PostgreSQL", 16),
-    "draws": Part("a procedure, a fault and a moment, drawn a hundred times", 25, is_one_file=True),
+    "faults": Part("rarer faults and refusals of each procedure, on PostgreSQL", 24),
+    "draws": Part("a procedure, a fault and a moment, drawn a hundred times", 30, is_one_file=True),
     "kills": Part("a run killed at each effect of each procedure", 14),
     "cassandra": Part("the procedures on Cassandra, its clusters and its other versions", 11),
-    "hosts": Part("every service manager, faults of booted hosts, TimeLock's servers", 15),
+    "hosts": Part("every service manager, faults of booted hosts, TimeLock's servers", 28),
     "pairs": Part("each pair of the options that change the course of a run", 8),
 }
