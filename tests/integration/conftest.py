@@ -86,7 +86,6 @@ ALL = "all"
 
 
 def pytest_addoption(parser):
-    parser.addini("unchanged", "how files begin whose tests need not run, since what they test has not changed", "args")
     parser.addoption(
         "--long", choices=[*PARTS, ALL], help="run the tests of this part of `make test-long`, and not the others"
     )
@@ -120,10 +119,6 @@ def pytest_collection_modifyitems(config, items):
     wanted = set(PARTS) if config.getoption("long") == ALL else {config.getoption("long")}
     config.hook.pytest_deselected(items=[item for item in items if _part(item) not in wanted])
     items[:] = [item for item in items if _part(item) in wanted]
-    unchanged = tuple(config.getini("unchanged"))
-    for item in items:
-        if unchanged and item.path.name.startswith(unchanged):
-            item.add_marker(pytest.mark.skip(reason="tests the lab alone, which nobody has changed here"))
     order = {name: position for position, name in enumerate(LONGEST_FIRST)}
     items.sort(key=lambda item: order.get(item.path.stem, len(order)))
 

@@ -16,6 +16,8 @@ from node_parts.booted import SERVICE, Node, host
 
 __all__ = ["host"]
 
+pytestmark = pytest.mark.long("hosts")
+
 STORE = "keyValueService: {}\n"
 
 

@@ -64,6 +64,7 @@ def test_clients_migrate_themselves_one_node_first_and_are_looked_at(lab, tmp_pa
         assert services.migrate().changed == {}
 
 
+@pytest.mark.long("faults")
 @pytest.mark.refuses("migration-not-done")
 def test_a_client_that_does_nothing_is_noticed_and_the_collection_does_the_steps(lab, tmp_path):
     """It is said to be one that migrates, and is an older one: the bound stays live under a node on TimeLock."""

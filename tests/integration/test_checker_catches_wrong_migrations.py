@@ -24,7 +24,10 @@ FAST = {"rate": 400, "span": 10_000}
 WELL_ABOVE = 500_000
 
 
-@pytest.fixture(scope="module", params=VERSIONS)
+@pytest.fixture(
+    scope="module",
+    params=[pytest.param(one, marks=() if one == POSTGRES else pytest.mark.long("lab")) for one in VERSIONS],
+)
 def kind(request):
     """The store of the services."""
     if request.param != POSTGRES:

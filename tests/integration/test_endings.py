@@ -96,6 +96,7 @@ def test_a_hook_that_stops_the_node_after_its_start_is_found(lab, tmp_path):
         assert f"{node.service.name} is down." in screen(services.play("migrate.yml"))
 
 
+@pytest.mark.long("faults")
 def test_a_node_that_starts_on_no_configuration_costs_one_node(lab, tmp_path):
     with fleet(lab, tmp_path, 3) as services:
         (service,), (bad, *others) = services.services, services.nodes
@@ -149,6 +150,7 @@ def test_once_a_node_may_have_been_on_a_timelock_that_is_gone_the_run_names_both
         services.assert_as_before()
 
 
+@pytest.mark.long("faults")
 def test_a_rename_whose_first_node_does_not_start_comes_back_by_itself(lab, tmp_path):
     with fleet(lab, tmp_path, 2) as services:
         (service,) = services.services

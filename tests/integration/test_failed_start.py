@@ -148,6 +148,7 @@ def test_a_way_back_that_fails_too_says_both_causes_and_its_advice_brings_the_se
         services.assert_as_before()
 
 
+@pytest.mark.long("faults")
 def test_the_way_back_finds_an_idle_client_of_timelock_while_the_nodes_can_still_go_on_there(lab, tmp_path):
     with fleet(lab, tmp_path, 1, rate=2) as services:
         (service,) = services.services

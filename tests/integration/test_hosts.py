@@ -22,6 +22,8 @@ from lab.hosts import fleet, image, network
 from lab.hosts.fleet import PLACES, Hosts, destroy_orphans
 from lab.playbooks import environment
 
+pytestmark = pytest.mark.long("lab")
+
 TESTS = str(Path(__file__).resolve().parents[1])
 
 

@@ -23,6 +23,8 @@ from lab import playbooks
 
 __all__ = ["lab"]
 
+pytestmark = pytest.mark.long("hosts")
+
 # The lab's nodes are processes of this machine, which a job with process ids of its own could not see.
 CONTAINER = ["unshare", "--uts", "sh", "-c", 'hostname "$0" && exec "$@"']
 RUNNER = Path(sys.executable).with_name("ansible-runner")

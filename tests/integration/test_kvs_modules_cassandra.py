@@ -23,6 +23,8 @@ from module_calls import ansible, call
 
 __all__ = ["ansible"]
 
+pytestmark = pytest.mark.long("cassandra")
+
 BOUND = 1_010_001
 LIVE, BACKUP, MANUAL = b"ts", b"oldTs", b"tr"
 

@@ -22,6 +22,8 @@ from lab import maven, processes
 from lab.cassandra import distribution
 from lab.cassandra.cluster import Cassandra
 
+pytestmark = pytest.mark.long("lab")
+
 KEY = "key = 0x7473 AND column1 = 0x7473 AND column2 = -1"
 TEN_THOUSAND = bytes.fromhex("0000000000002710")
 

@@ -23,6 +23,8 @@ from single_services import assert_sigterm_ends_it_within, burn, maker, names, o
 
 __all__ = ["names", "one"]
 
+pytestmark = pytest.mark.long("lab")
+
 MAX_LONG = 2**63 - 1
 
 

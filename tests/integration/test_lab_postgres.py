@@ -17,6 +17,8 @@ import pytest
 
 from lab.postgres import Postgres
 
+pytestmark = pytest.mark.long("lab")
+
 
 @pytest.fixture
 def folder():

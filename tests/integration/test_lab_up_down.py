@@ -21,6 +21,8 @@ from lab import clusters, inventory, processes
 from lab.lab import Lab, NoLab, services_named, take_down
 from lab.layout import Layout
 
+pytestmark = pytest.mark.long("lab")
+
 TESTS = Path(__file__).resolve().parents[1]
 
 

@@ -175,6 +175,7 @@ def test_nodes_stay_held_while_their_login_cannot_be_let_in_again(lab, tmp_path)
         services.assert_migrated()
 
 
+@pytest.mark.long("faults")
 @pytest.mark.refuses("fence-open")
 def test_a_service_of_whose_old_login_a_session_does_not_end_is_put_back(lab, tmp_path):
     """The server's process of that session is suspended, so that it ends for nobody."""

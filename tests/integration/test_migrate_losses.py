@@ -17,6 +17,8 @@ from lab import by_hand
 
 __all__ = ["lab"]
 
+pytestmark = pytest.mark.long("faults")
+
 SSH = """\
 #!/bin/sh
 [ -e {gone} ] && echo no route to host >&2 && exit 255

@@ -132,12 +132,14 @@ def _refused_before_the_stop(services: Fleet, *arguments: str) -> list[str]:
     return run.codes
 
 
+@pytest.mark.long("faults")
 @pytest.mark.refuses("timelock-no-leader")
 def test_a_timelock_without_a_leader_is_refused_before_anything_stops(one):
     with proxies(one.lab.settings.timelock_urls, _nobody_leads) as urls:
         assert "timelock-no-leader" in _refused_before_the_stop(one, *_servers(urls))
 
 
+@pytest.mark.long("faults")
 @pytest.mark.refuses("timelock-client-limit")
 def test_a_timelock_that_makes_no_more_namespaces_is_refused_before_anything_stops(one, other):
     other.wake("somebody")
@@ -164,6 +166,7 @@ def test_a_timelock_that_may_create_no_namespace_is_refused_before_anything_stop
         assert "timelock-client-limit" in codes
 
 
+@pytest.mark.long("faults")
 @pytest.mark.refuses("timelock-clusters-differ")
 def test_servers_of_two_clusters_are_refused_before_anything_stops(lab, tmp_path):
     with fleet(lab, tmp_path / "fleet", 1) as services, _two_clusters(lab, tmp_path / "another") as mixed:
@@ -258,6 +261,7 @@ def test_a_namespace_that_was_fast_forwarded_too_far_is_refused_by_the_plan(lab,
         assert status.ok and services.look() == before, status.tail
 
 
+@pytest.mark.long("faults")
 @pytest.mark.refuses("node-not-on-timelock")
 def test_a_node_that_serves_and_takes_no_timestamps_is_not_on_timelock(lab, tmp_path):
     """It is suspended once it serves, which leaves it its connections, and what it took until then is not told."""

@@ -19,6 +19,8 @@ from kills import kill_at
 
 __all__ = ["lab"]
 
+pytestmark = pytest.mark.long("faults")
+
 SUDO = """#!/bin/sh
 # Asks as sudo does, and writes down what it was told.
 while [ "$1" != -p ]; do shift; done

@@ -24,7 +24,7 @@ import failed_starts
 import fence_logins
 import option_pairs as drawn
 from bench import ssh
-from fleet import CASSANDRA, POSTGRES, Fleet, Run, fleet, lab
+from fleet import CASSANDRA, Fleet, Run, fleet, lab
 from lab import by_hand, playbooks
 from lab.lab import Lab
 from lab.service import Service
@@ -32,7 +32,6 @@ from lab.service import Service
 __all__ = ["lab"]
 
 DRAWS = list(drawn.draws())
-IN_CI = len(drawn.COURSES)
 NODES = 2
 GATE = "127.0.0.1"
 
@@ -207,13 +206,8 @@ def _require(draw: drawn.Draw) -> None:
         (pytest.fail if os.environ.get("CI") and os.geteuid() == 0 else pytest.skip)(reason)
 
 
-@pytest.mark.parametrize(
-    "draw",
-    [
-        pytest.param(draw, id=f"fleet{number}", marks=pytest.mark.long("pairs") if number > IN_CI else ())
-        for number, draw in enumerate(DRAWS, 1)
-    ],
-)
+@pytest.mark.long("pairs")
+@pytest.mark.parametrize("draw", [pytest.param(draw, id=f"fleet{number}") for number, draw in enumerate(DRAWS, 1)])
 def test_each_service_comes_to_its_end_or_is_refused_before_its_stop(lab: Lab, tmp_path: Path, draw: drawn.Draw):
     _require(draw)
     _fences, managers, stores = zip(*draw.services, strict=True)
@@ -235,12 +229,6 @@ def test_the_draws_try_every_pair_of_values():
         for values in itertools.product(drawn.OPTIONS[one], drawn.OPTIONS[other]):
             pair = frozenset(zip((one, other), values, strict=True))
             assert drawn.REFUSED.get(pair) in [code for its, code in services if pair <= its.items()], dict(pair)
-
-
-def test_the_draws_that_always_run_take_every_way_and_need_no_cassandra():
-    parts = [part for draw in DRAWS[:IN_CI] for play in draw.plays for part in play.parts]
-    assert {part.way for part in parts} == set(drawn.OPTIONS["way"])
-    assert {part.service.store for part in parts} == {POSTGRES}
 
 
 def test_the_documentation_of_each_refusal_names_the_pair_that_gets_it():

@@ -62,6 +62,7 @@ def test_the_advice_on_keytools_default_store_leads_to_a_service_that_serves_wit
         assert back.ok, back.tail
 
 
+@pytest.mark.long("faults")
 @pytest.mark.refuses("timelock-tls")
 def test_an_authority_that_a_hook_brings_is_refused_until_the_operator_says_so(lab, tmp_path):
     with fleet(lab, tmp_path / "fleet", 1) as services:
@@ -78,6 +79,7 @@ def test_an_authority_that_a_hook_brings_is_refused_until_the_operator_says_so(l
         assert "the route to TimeLock" in unchecked and unchecked in page
 
 
+@pytest.mark.long("faults")
 def test_a_node_that_was_switched_and_never_served_is_judged_by_the_file_that_it_would_get(lab, tmp_path):
     with fleet(lab, tmp_path / "fleet", 1) as services:
         wrong, also_wrong = (Authority(tmp_path, name).path for name in ("wrong", "also-wrong"))
@@ -90,6 +92,7 @@ def test_a_node_that_was_switched_and_never_served_is_judged_by_the_file_that_it
         services.assert_migrated()
 
 
+@pytest.mark.long("faults")
 @pytest.mark.refuses("config-invalid")
 def test_a_file_that_the_services_checker_rejects_stops_no_node_on_the_way_there_or_back(lab, tmp_path):
     def rejected(playbook: str, checker: str) -> str:
@@ -107,6 +110,7 @@ def test_a_file_that_the_services_checker_rejects_stops_no_node_on_the_way_there
         services.assert_migrated()
 
 
+@pytest.mark.long("faults")
 def test_a_node_without_a_route_is_refused_although_the_controller_has_one_and_one_server_is_a_warning(tmp_path):
     with host_fleet(tmp_path, {"orders": 1}, rate=2) as services:
         (node,), (first, *others) = services.nodes, services.lab.timelock.urls

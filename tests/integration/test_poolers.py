@@ -22,6 +22,8 @@ from programs_here import require
 
 __all__ = ["lab"]
 
+pytestmark = pytest.mark.long("faults")
+
 NODES = {"session": 2, "transaction": 1, "proxied": 1, "fenced": 1, "listed": 1}
 """Behind PgBouncer in either mode, behind HAProxy, and two behind one PgBouncer: by a fence, and by its list."""
 

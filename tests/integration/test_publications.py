@@ -222,6 +222,7 @@ def test_a_list_of_columns_with_which_no_bound_can_be_raised_is_named_before_the
     back(orders, store)
 
 
+@pytest.mark.long("faults")
 @pytest.mark.refuses("kvs-published")
 def test_with_the_statements_of_its_plan_a_published_service_moves_and_comes_back_and_its_subscriber_goes_on(
     lab, server, tmp_path

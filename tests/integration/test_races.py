@@ -14,6 +14,7 @@ from races.stores import opened
 COUNT = 60
 
 
+@pytest.mark.long("faults")
 @pytest.mark.parametrize("store", STORES)
 def test_of_two_operators_that_begin_together_exactly_one_proceeds(store):
     with opened(store) as kvs:

@@ -51,6 +51,7 @@ def test_a_rehearsal_puts_services_back_leaves_timelock_alone_and_gives_the_plan
         services.assert_migrated()
 
 
+@pytest.mark.long("faults")
 @pytest.mark.refuses("rehearsal-needs-outage")
 def test_one_node_at_a_time_needs_a_node_to_spare_never_has_two_down_and_stops_the_leader_last(lab, tmp_path):
     with fleet(lab, tmp_path, 3, 2, rate=0) as services:
@@ -81,6 +82,7 @@ def test_one_node_at_a_time_needs_a_node_to_spare_never_has_two_down_and_stops_t
         services.assert_as_before()
 
 
+@pytest.mark.long("faults")
 def test_a_rehearsal_shows_a_start_that_writes_over_the_hold_and_one_that_reads_another_file(lab, tmp_path):
     with fleet(lab, tmp_path, 1, 1, rate=2) as services:
         rendering, elsewhere = services.nodes

@@ -5,11 +5,14 @@
 
 from __future__ import annotations
 
+import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run_holder import holder_lives
 
 from fleet import Fleet, fleet, lab, wait_for
 
 __all__ = ["lab"]
+
+pytestmark = pytest.mark.long("faults")
 
 
 def _record(services: Fleet) -> tuple[int, dict | None, dict]:

@@ -173,6 +173,7 @@ def test_a_rename_that_another_one_has_overtaken_starts_no_node_with_the_old_nam
         _assert_renamed(services, new)
 
 
+@pytest.mark.long("faults")
 def test_a_rename_that_was_killed_before_it_held_a_node_can_be_given_up(lab, tmp_path):
     """By one that fails as well, such as for a namespace that TimeLock does not make."""
     intent = "Write down what is about to happen, before TimeLock hears of the namespace"

@@ -142,6 +142,7 @@ def _hurry_the_stop_of(services: Fleet, node: Node) -> None:
     services.write(change)
 
 
+@pytest.mark.long("faults")
 def test_a_way_back_that_cannot_stop_a_node_lets_the_others_go_on_with_timelock(lab, tmp_path):
     with fleet(lab, tmp_path, 2) as services:
         services.migrate()

@@ -91,6 +91,7 @@ def _used(services: Fleet, service: Service, every: float) -> Iterator[None]:
         somebody.join()
 
 
+@pytest.mark.long("faults")
 @pytest.mark.refuses("timelock-not-quiet")
 def test_a_namespace_that_somebody_else_uses_is_noticed_while_its_service_can_go_on_with_timelock(lab, tmp_path):
     with fleet(lab, tmp_path, 2) as services:

@@ -14,6 +14,8 @@ from fleet import fleet, lab
 
 __all__ = ["lab"]
 
+pytestmark = pytest.mark.long("faults")
+
 
 @pytest.mark.refuses("config-rewritten")
 def test_run_and_status_say_that_a_start_has_rewritten_the_file_and_their_advice_ends_it(lab, tmp_path):

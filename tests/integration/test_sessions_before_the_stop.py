@@ -96,12 +96,14 @@ def test_a_session_that_stays_refuses_the_run_before_the_stop_with_the_line_to_p
     assert story.after == story.before
 
 
+@pytest.mark.long("faults")
 def test_the_lock_of_a_dump_refuses_the_run_before_the_stop_even_if_its_session_is_ignored(story):
     said = " ".join(story.dumped.verdict)
     assert "in step 'prepare': kvs-lock-held: " in said and " of backup (pg_dump) " in said, story.dumped.tail
     assert any("a lock on the timestamp table must be gone" in line for line in story.dumped.said())
 
 
+@pytest.mark.long("faults")
 def test_a_session_that_goes_in_time_stops_nothing_and_plan_and_report_list_what_is_ignored(story):
     assert story.migrated.ok, story.migrated.tail
     story.fleet.assert_migrated()
@@ -109,6 +111,7 @@ def test_a_session_that_goes_in_time_stops_nothing_and_plan_and_report_list_what
     assert any(listed in line for line in story.migrated.said()) and listed in story.fleet.report()[1]
 
 
+@pytest.mark.long("faults")
 def test_services_of_one_wave_that_share_a_database_are_not_in_each_others_way(lab, tmp_path):
     with fleet(lab, tmp_path, 1, 1) as services:
         owner, guest = services.services

@@ -23,6 +23,8 @@ from lab import controller_python, playbooks
 
 __all__ = ["lab"]
 
+pytestmark = pytest.mark.long("faults")
+
 PLUGINS = Path(__file__).parent / "side_by_side"
 PATIENCE_SECONDS = 300
 SECRET = "what-no-log-hides"

@@ -15,6 +15,8 @@ from lab.timelock.cluster import Cluster
 from lab.timelock.java import hash_set_order
 from lab.timelock.probe import ATLAS, BEARER, CURL, Connection
 
+pytestmark = pytest.mark.long("lab")
+
 RECORDED = json.loads((Path(__file__).parents[1] / "lab" / "data" / "timelock-exchanges.json").read_text())
 UUID = re.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 TOKEN = {**BEARER, "Content-Type": "application/json"}

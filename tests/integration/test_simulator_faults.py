@@ -30,6 +30,8 @@ from lab.timelock.probe import ATLAS, BEARER, Connection
 from lab.timelock.service import Service
 from lab.timelock.store import Store
 
+pytestmark = pytest.mark.long("lab")
+
 LONG_MAX = 2**63 - 1
 NO_ANSWER = (OSError, http.client.HTTPException)
 

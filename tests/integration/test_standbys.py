@@ -238,6 +238,7 @@ def test_the_transaction_that_waits_for_the_standbys_holds_up_no_node(servers, k
         rows(servers.primary, "SET lock_timeout = '5s'; UPDATE _timestamp SET last_allocated = 5", "orders")
 
 
+@pytest.mark.long("faults")
 @pytest.mark.refuses("kvs-standby-away")
 def test_without_its_synchronous_standby_a_migration_stops_and_starts_no_node_and_then_reports_who_had_it(
     lab, servers, kvs, tmp_path

@@ -136,6 +136,7 @@ def test_secrets_are_the_server_s_own(cluster):
     assert password not in "".join(run.output for run in cluster.runs)
 
 
+@pytest.mark.long("hosts")
 def test_a_second_run_changes_nothing_and_restarts_nobody(cluster):
     before = cluster.processes()
     run = cluster.play(cluster.version)
@@ -189,6 +190,7 @@ def test_no_other_cluster_is_founded_at_the_addresses_of_one_that_serves(cluster
     assert "Something listens at 10.77.0.1:8421 already" in output
 
 
+@pytest.mark.long("hosts")
 def test_a_downgrade_that_would_read_half_of_the_data_is_refused(cluster):
     output = refused(cluster, "server-downgrade", "0.408.0", timelock_server_accept_old_version="for a test")
     assert f"From TimeLock {cluster.version} to 0.408.0 crosses 0.1000.0" in output
@@ -256,6 +258,7 @@ def test_a_run_that_was_killed_between_stop_and_start_is_gone_on_with(cluster):
     assert run.ok and not run.changed, (run.changed, run.tail)
 
 
+@pytest.mark.long("hosts")
 def test_a_second_server_is_not_stopped_while_another_is_down(cluster):
     """The one that is down cannot be brought back: its key store cannot be read."""
     cluster.hosts["tl-2"].run("systemctl", "stop", "timelock")

@@ -24,5 +24,6 @@ PARTS = {
     "kills": Part("a run killed at each effect of each procedure", 14),
     "cassandra": Part("the procedures on Cassandra, its clusters and its other versions", 11),
     "hosts": Part("every service manager, faults of booted hosts, TimeLock's servers", 28),
-    "pairs": Part("each pair of the options that change the course of a run", 8),
+    "lab": Part("the lab itself: its nodes, stores, hosts and simulator", 6),
+    "pairs": Part("each pair of the options that change the course of a run", 8, is_one_file=True),
 }

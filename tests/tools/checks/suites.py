@@ -12,7 +12,7 @@ import sys
 from collections.abc import Callable
 
 from checkout import BUILD, ROOT
-from checks import fleets, passed
+from checks import fleets
 from checks.outcome import Log
 from checks.parts import PARTS
 
@@ -46,10 +46,6 @@ CONTROLS = "test_checker_catches_wrong_migrations"
 `make test-all`.
 """
 
-EQUIPMENT = "tests/lab/"
-EQUIPMENT_TESTS = (CONTROLS, "test_hosts", "test_lab_", "test_simulator_")
-"""What the tests are made with, and how the files begin that test it alone, without the collection."""
-
 FEW = "--hypothesis-profile=few"
 TELL = ("-o", "log_cli=true", "--log-cli-level=INFO")
 TOLD = re.compile(r"^INFO +story:\S+ (.*)")
@@ -81,18 +77,11 @@ def controls(log: Log) -> None:
 
 
 def integration(log: Log) -> None:
-    """All that `make test` has left out, long tests aside; those of the equipment only in CI or where it changed."""
+    """All that `make test` has left out, long tests aside."""
     others = [f"--ignore={INTEGRATION}/{name}" for name in (*STORE, *STORIES)]
     others += ["-k", f"not ({CONTROLS} and postgres)"]
-    places = (EQUIPMENT, *(f"{INTEGRATION}/{name}" for name in EQUIPMENT_TESTS))
-    equipment = passed.look(places)
-    unchanged = passed.recall("equipment") == equipment or passed.elsewhere(places)
-    if unchanged:
-        others += ["-o", f"unchanged={' '.join(EQUIPMENT_TESTS)}"]
     # Fleets wait up to half of their time.
     _pytest(log, "integration", [INTEGRATION], 4, *others)
-    if not unchanged:
-        passed.keep("equipment", equipment)
 
 
 def long(part: str, log: Log) -> None:
