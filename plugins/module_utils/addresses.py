@@ -17,6 +17,11 @@ def spelled(address: str) -> str:
     return (mapped or parsed).compressed
 
 
+def joined(host: str, port: int) -> str:
+    """``host:port``, an IPv6 address in brackets."""
+    return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
+
+
 def split(endpoint: str) -> tuple:
     """Address and port of ``ip:port``, an IPv6 address without its brackets."""
     address, dummy, port = endpoint.rpartition(":")

@@ -24,6 +24,9 @@ CIPHERS_OF_JAVA = "DEFAULT:!RC4:!3DES:@SECLEVEL=0"
 PARTIAL_CHAIN, NO_CHECK_TIME = 0x80000, 0x200000
 """OpenSSL's X509_V_FLAG_*, which not every Python names."""
 
+NO_AUTHORITY = (2, 7, 18, 19, 20, 21)
+"""OpenSSL's X509_V_ERR_* for a chain that leads to no trusted certificate."""
+
 _VERIFY_CODES = {"certificate is not yet valid": 9, "certificate has expired": 10}
 """OpenSSL's X509_V_ERR_*. 1 is that of any other fault."""
 

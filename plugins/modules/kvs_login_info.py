@@ -42,6 +42,11 @@ options:
   ca_path:
     description: A PEM file on the host with the authorities that O(sslmode) verifies by. By default the system's own.
     type: path
+  pid:
+    description: A process of the service. If it runs in a container, root tries the login with that container's names,
+      network and files.
+    type: int
+    version_added: 0.4.0
 attributes:
   check_mode:
     description: The module only reads, in any mode.
@@ -94,6 +99,7 @@ untried:
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.atlasdb.timelock.plugins.module_utils.addresses import split
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.as_service import Place, in_container_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.login_trial import try_login
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.postgres_client import Login
 
@@ -108,6 +114,7 @@ def main() -> None:
             "password": {"type": "str", "required": True, "no_log": True},
             "sslmode": {"type": "str", "choices": modes, "default": "prefer"},
             "ca_path": {"type": "path"},
+            "pid": {"type": "int"},
         },
         supports_check_mode=True,
     )
@@ -116,7 +123,8 @@ def main() -> None:
     except ValueError:
         module.fail_json(msg="Each of servers must be host:port.")
     login = Login(*(module.params[key] for key in ("username", "password", "database", "sslmode", "ca_path")))
-    module.exit_json(changed=False, **try_login(servers, login))
+    place = Place(module.params["pid"], user=None, folder=None)
+    module.exit_json(changed=False, **in_container_of(place, lambda: try_login(servers, login)))
 
 
 if __name__ == "__main__":

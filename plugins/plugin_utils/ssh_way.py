@@ -26,7 +26,7 @@ from typing import Any
 
 from ansible.errors import AnsibleError
 from ansible.utils.path import makedirs_safe, unfrackpath
-from ansible_collections.atlasdb.timelock.plugins.module_utils.addresses import spelled
+from ansible_collections.atlasdb.timelock.plugins.module_utils.addresses import joined, spelled
 from ansible_collections.atlasdb.timelock.plugins.module_utils.way import Way
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.command_line import command_on
 
@@ -105,7 +105,7 @@ class SshWay(Way):
 
     def hindrance(self, host: str, port: int) -> tuple[str, str] | None:
         # ssh also exits with 0 if the login is lost meanwhile.
-        passes = self._ssh("-W", _target(host, port), "there").returncode == 0 and self._is_logged_in()
+        passes = self._ssh("-W", joined(host, port), "there").returncode == 0 and self._is_logged_in()
         if passes or not _NAME.fullmatch(host):
             return None
         trial = ("timeout", str(TRIAL_SECONDS), "bash", "-c", f": </dev/tcp/{host}/{port}")
@@ -127,7 +127,7 @@ class SshWay(Way):
                 end, peer = listener.accept()
             except OSError:
                 return
-            threading.Thread(target=self._carry, args=(end, peer, _target(host, port)), daemon=True).start()
+            threading.Thread(target=self._carry, args=(end, peer, joined(host, port)), daemon=True).start()
 
     def _carry(self, end: socket.socket, peer: tuple[str, int], target: str) -> None:
         """Forward one connection. On failure, close it, as a server that goes down would."""
@@ -192,10 +192,6 @@ class SshWay(Way):
     def _run(self, *command: str) -> subprocess.CompletedProcess:
         """Run a command on the host, through ``_ssh``."""
         return self._ssh("there", shlex.join(command))
-
-
-def _target(host: str, port: int) -> str:
-    return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
 
 
 def _is_ours(peer: tuple[str, int]) -> bool:

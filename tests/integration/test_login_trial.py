@@ -6,12 +6,19 @@
 
 from __future__ import annotations
 
+import subprocess
+from subprocess import PIPE
+
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.login_trial import try_login
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.postgres_client import Login
 
 from fleet import wait_for
 from lab import ports
+from lab.hosts import image
+from module_calls import ansible
+
+__all__ = ["ansible"]
 
 PASSWORD = "pässword\N{NO-BREAK SPACE}\N{ROMAN NUMERAL NINE}"
 
@@ -61,3 +68,16 @@ def test_a_server_that_is_down_or_lacks_the_services_tls_tells_nothing_of_the_lo
     for otherwise in ({"port": ports.free_port()}, {"sslmode": "require"}):
         found = tried(database, database.name, database.password, **otherwise)
         assert (found["sessions"], found["denied"], len(found["untried"])) == ([], [], 1)
+
+
+def test_a_name_that_only_the_services_container_knows_leads_to_the_store(database, tmp_path, ansible):
+    if not image.may():
+        pytest.skip("Namespaces need root, with the right to mount and to make networks.")
+    (tmp_path / "hosts").write_text("127.0.0.1 store.invalid\n")
+    container = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && echo && exec cat']
+    login = {"database": database.name, "username": database.name, "password": database.password}
+    with subprocess.Popen([*container, tmp_path / "hosts"], stdin=PIPE, stdout=PIPE) as one:
+        one.stdout.readline()
+        asked = {"servers": [f"store.invalid:{database.server.port}"], "pid": one.pid, **login}
+        found, _printed = ansible("kvs_login_info", asked)
+    assert ([session["as_itself"] for session in found["sessions"]], found["untried"]) == ([True], [])

@@ -19,9 +19,10 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node import names
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.file_view import FileView
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.probe import Look
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import Processes
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.sockets import resolve
 
-_RESOLVE_SECONDS = 30
+_CONTAINER_SECONDS = 30
 
 
 class OutOfReach(Exception):
@@ -112,11 +113,17 @@ def run_in(place: Place, work: Callable[[], Any], seconds: float) -> Any:
 
 def resolve_for(node: Node, seen: Look, endpoints: list[str]) -> set[str]:
     """Every address of every ``host:port``, as the service resolves it: a container has names of its own."""
-    if seen.main and (FileView(node.processes, seen.main).is_apart or node.processes.is_apart(seen.main, "net")):
+    return set(in_container_of(Place.of(node, seen, None), lambda: sorted(resolve(endpoints))))
+
+
+def in_container_of(place: Place, work: Callable[[], Any]) -> Any:
+    """The result of ``work``, as in run_in. It runs on the host if ``place`` is no container, or cannot be entered."""
+    processes = Processes()
+    if place.pid and (FileView(processes, place.pid).is_apart or processes.is_apart(place.pid, "net")):
         codecs.lookup("idna")
         with contextlib.suppress(OutOfReach):
-            return set(run_in(Place.of(node, seen, None), lambda: sorted(resolve(endpoints)), _RESOLVE_SECONDS))
-    return resolve(endpoints)
+            return run_in(place, work, _CONTAINER_SECONDS)
+    return work()
 
 
 def _outcome(place: Place, work: Callable[[], Any]) -> dict:

@@ -75,6 +75,7 @@ def look(
         "epoch": read_epoch(node.install),
         "process": {
             **process,
+            "main": seen.main,
             "running": seen.running,
             "connected_others": node.probe.connected_others(seen),
             "older_than_file": node.probe.is_older(seen, disk.changed_at(node.install.path)),

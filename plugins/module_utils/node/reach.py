@@ -35,7 +35,12 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.client_ssl i
     Trust,
     read_stores,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.tls import CIPHERS_OF_JAVA, NO_CHECK_TIME, PARTIAL_CHAIN
+from ansible_collections.atlasdb.timelock.plugins.module_utils.tls import (
+    CIPHERS_OF_JAVA,
+    NO_AUTHORITY,
+    NO_CHECK_TIME,
+    PARTIAL_CHAIN,
+)
 
 ROUTE_CODE, TLS_CODE = "timelock-unreachable", "timelock-tls"
 
@@ -44,8 +49,6 @@ CONNECT_SECONDS = 3
 _SERVER_SECONDS = 8
 _LOOK_SECONDS = 40
 
-_NO_AUTHORITY = (2, 7, 18, 19, 20, 21)
-"""OpenSSL's X509_V_ERR_* for a chain that leads to no trusted certificate."""
 _REJECTED = re.compile(r"ALERT_(CERTIFICATE_\w+|BAD_CERTIFICATE|UNKNOWN_CA)")
 _PUBLIC_POLICY = re.compile(rb"\x06[\x05\x06]\x67\x81\x0c\x01")
 """A policy of the CA/Browser Forum (2.23.140.1), which a public authority must name in a server's certificate."""
@@ -151,7 +154,7 @@ class _Client:
             try:
                 return self._greet_with(key, server)
             except ssl.SSLCertVerificationError as error:
-                if error.verify_code not in _NO_AUTHORITY:
+                if error.verify_code not in NO_AUTHORITY:
                     raise
                 return self._without_authority(server)
             except ssl.SSLError as error:

@@ -29,11 +29,11 @@ def login_tried(look: Mapping, login: Mapping | None, on_node: Callable[[dict], 
     if not servers or not way["sslmode"]:
         return _untried("only the service itself can resolve its connection's settings")
     database = way["database"] or look["kvs"]["database"]
-    result = on_node({"servers": servers, "database": database, **login, **{key: way[key] for key in _TLS}})
+    process, tls = look["probe"]["process"], {key: way[key] for key in _TLS}
+    result = on_node({"servers": servers, "database": database, "pid": process.get("main"), **login, **tls})
     if "sessions" not in result:
         return _untried(str(result.get("msg") or "no reason given").rstrip("."))
     # A container may have an address of its own, which the server's rules know instead of the host's.
-    process = look["probe"]["process"]
     apart = process["sockets"] and not any(split(end)[1] in way["ports"] for end in process["connected"])
     unclear = [one for one in result["denied"] if apart and "pg_hba.conf" in one]
     denied = [one for one in result["denied"] if one not in unclear]

@@ -16,7 +16,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
-from ..addresses import split
+from ..addresses import joined, split
 from ..client_config.service_way import DRIVERS_NAME
 from ..cluster_sessions import behind, listed
 from ..pooler_sessions import PGBOUNCER, PoolerHost, holds, is_loopback, of_nodes
@@ -125,7 +125,7 @@ def _by_their_lists(store: Mapping, hidden: Sequence[Node], asked: Asked) -> dic
     servers = sorted({one for way in ways for one in zip(way.get("hosts", []), way.get("ports", [])) if one[0]})
     if not servers or not all(_is_reached_alike(node, asked) for node in hidden):
         return None
-    named = [f"[{host}]:{port}" if ":" in host else f"{host}:{port}" for host, port in servers]
+    named = [joined(host, port) for host, port in servers]
     consoles = _read(store, named, asked)
     theirs = like_nodes([one for console in consoles for one in console.clients], store["view"]["names"])
     pids = {one["pid"] for one in (*store["sessions"], *store["ignored"])}

@@ -15,7 +15,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from ..addresses import split
+from ..addresses import joined, split
 from ..cluster_sessions import HOSTS, behind, with_spare_lists
 from ..pooler_sessions import GROUP, PGBOUNCER, PoolerHost, is_loopback
 from ..refusal import Refusal
@@ -23,6 +23,7 @@ from ..stores.pgbouncer import Console
 from ..stores.postgres_parameters import hosts_of
 from ..way import taken
 from .facts import MIGRATE, MOVES, Course, Node, Service
+from .node_state import some_of
 from .reach_checks import NOT_CHECKED
 from .session_way import Asked, configured_ports, connections, ends_of
 
@@ -36,7 +37,6 @@ _POOLING = (PGBOUNCER, "pgpool", "odyssey", "pgcat")
 """These have clients without a session. A proxy has none."""
 _EVERYWHERE = ("0.0.0.0", "::")
 _USUAL_PORT = 6432
-_MOST_SHOWN = 5
 
 
 @dataclass
@@ -87,8 +87,7 @@ class SparePoolers:
 
         The view gets the ``unasked`` ones. ``unanswered`` is the Refusal of one that gives no list.
         """
-        is_fenced = (self._store.get("fence") or {}).get("new") and self._asked.direction == MIGRATE
-        if "server" not in self._store or is_fenced:
+        if "server" not in self._store or _is_fenced(self._store, self._asked.direction):
             return {}
         self._keep()
         for host, port in hosts_of({"hosts": [one.strip() for one in named], "port": _USUAL_PORT}):
@@ -114,7 +113,7 @@ class SparePoolers:
             return  # There is no such plan, or kept_plan refuses it.
 
     def _take_named(self, host: str, port: int) -> None:
-        server = _server(host, port)
+        server = joined(host, port)
         if server in self._consoles or server in self._store["view"].get("pooler", {}).get("consoles", []):
             return
         there = [one for one in self._looks if host in (one["host"], one["address"], *one.get("addresses", []))]
@@ -213,33 +212,28 @@ def _console_of(look: Mapping, ports: Sequence[int]) -> str | None:
     for address, port in map(split, look["listening"]):
         host = address if address not in _EVERYWHERE else "127.0.0.1" if is_here else look["address"]
         if port in ports and (is_here or not is_loopback(address)):
-            return _server(host, port)
+            return joined(host, port)
     return None
 
 
-def _server(host: str, port: int) -> str:
-    return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
+def _is_fenced(store: Mapping, direction: str) -> bool:
+    return bool((store.get("fence") or {}).get("new")) and direction == MIGRATE
 
 
 def noted(service: Service, course: Course) -> list[str]:
     """Notes on the spare poolers that are asked, and on those that nobody asks."""
-    is_fenced = (service.store.get("fence") or {}).get("new") and service.request.direction == MIGRATE
+    is_fenced = _is_fenced(service.store, service.request.direction)
     if "server" not in service.store or is_fenced or not course.stop or course.todo not in MOVES:
         return []
     view = service.store["view"]
     spare, unasked = view.get("pooler", {}).get("spare", {}), view.get("unasked", [])
     asked = [f"{host}:{port}" for host, ports in spare.get("ports", {}).items() for port in ports]
     asked += spare.get("consoles", [])
-    found = [f"its clients are also looked for at the pooler {_some(asked)}"] if asked else []
+    found = [f"its clients are also looked for at the pooler {some_of(asked)}"] if asked else []
     if unasked:
         fence = ", or put up a fence (atlasdb_kvs_new_login)" if service.request.direction == MIGRATE else ""
         found.append(
-            f"{NOT_CHECKED}whether a forgotten node idles behind the pooler at {_some(unasked)} ({GROUP}), which serves"
-            f" others too, or could not be seen. If it leads to this database, name it in {VARIABLE}{fence}"
+            f"{NOT_CHECKED}whether a forgotten node idles behind the pooler at {some_of(unasked)} ({GROUP}), which"
+            f" serves others too, or could not be seen. If it leads to this database, name it in {VARIABLE}{fence}"
         )
     return found + ([UNNAMED] if course.todo == MIGRATE else [])
-
-
-def _some(names: Sequence[str]) -> str:
-    more = len(names) - _MOST_SHOWN
-    return ", ".join(names[:_MOST_SHOWN]) + (f" and {more} more" if more > 0 else "")

@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ..addresses import spelled
+from ..addresses import joined, spelled
 from ..pooler_sessions import is_named, own_name
 from ..refusal import Refusal
 from ..way import taken
@@ -66,8 +66,7 @@ def session_view(cursor, hosts: list[tuple[str, int]], table: int | None) -> dic
 
 
 def _endpoint(address: str, port: int) -> str:
-    address = spelled(address)
-    return f"[{address}]:{port}" if ":" in address else f"{address}:{port}"
+    return joined(spelled(address), port)
 
 
 def _locks(cursor, table: int | None) -> list[dict]:

@@ -12,6 +12,7 @@ import ssl
 from collections import Counter
 
 from ..refusal import CODES
+from ..tls import NO_AUTHORITY
 from . import transport
 from .transport import Answer
 
@@ -45,7 +46,7 @@ WANTS_CERTIFICATE = "Give a certificate that the servers trust in timelock_clien
 _BY_VERIFY_CODE = {
     **dict.fromkeys((9, 10), OUT_OF_DATE),
     **dict.fromkeys((62, 64), OTHER_NAME),
-    **dict.fromkeys((2, 7, 18, 19, 20, 21), OTHER_AUTHORITY),
+    **dict.fromkeys(NO_AUTHORITY, OTHER_AUTHORITY),
 }
 _NO_TLS = ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "PACKET_LENGTH_TOO_LONG")
 _OF_A_PROXY = (301, 302, 303, 307, 308, 401, 403, 407, 502, 504)

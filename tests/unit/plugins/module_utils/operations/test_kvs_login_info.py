@@ -31,7 +31,7 @@ atlasdb:
 def look(host: str = "pooler", connected: tuple[str, ...] = (POOLER,)) -> dict:
     config = read_config(CONFIG.format(host=host), overrides={"hosts": ["db"], "port": 5432, "database": "real"})
     assert config.way, config.problems
-    process = {"sockets": [{"local": "10.0.0.1:5000", "remote": POOLER}], "connected": connected}
+    process = {"sockets": [{"local": "10.0.0.1:5000", "remote": POOLER}], "connected": connected, "main": 42}
     said = {"way": config.way._asdict(), "shared": config.shared()}
     return {"config": said, "kvs": config.kvs, "probe": {"process": process}}
 
@@ -44,7 +44,7 @@ def asked(of: dict) -> dict:
 
 def test_the_way_is_that_of_the_nodes_file_whatever_is_overridden_for_the_collection():
     way = {"servers": ["[pooler]:6432"], "database": "orders", "sslmode": "require", "ca_path": None}
-    assert asked(look()) == {**way, **LOGIN}
+    assert asked(look()) == {**way, **LOGIN, "pid": 42}
     assert look()["config"]["way"]["application"] == "orders-"
 
 
