@@ -14,10 +14,11 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from .addresses import AddressSet, spelled, split
-from .pooler_sessions import clients_behind, is_named, ports_of
+from .pooler_sessions import clients_behind, ports_of
 from .proofs import stamp_now
 from .refusal import Refusal
 from .stores.interface import Store
+from .stores.session_names import is_named
 
 if TYPE_CHECKING:
     from .stores.pgbouncer import Console
@@ -105,22 +106,6 @@ def strangers(sessions: list, known: AddressSet, view: Mapping) -> list:
     """The sessions that do not come from ``known``. What PostgreSQL lists is in this database, wherever it is from."""
     by_address = view["kind"] != STORE and "pooler" not in view
     return [one for one in sessions if not (by_address or "at" in one) or one["address"] not in known]
-
-
-def words(sessions: list) -> str:
-    """The sessions as text, grouped and counted, with a client port that identifies the process on its machine."""
-    names = [
-        f"of {one['user']} ({one['application'] or 'no name'}) from {one['address'] or 'an unknown address'}"
-        if "at" not in one
-        else f"from {one['address']} to {one['at']}"
-        for one in sessions
-    ]
-    ports = {name: one.get("port") for name, one in reversed(list(zip(names, sessions)))}
-    return "; ".join(f"{names.count(name)} {name}{_by_port(ports[name])}" for name in dict.fromkeys(names))
-
-
-def _by_port(port: int | None) -> str:
-    return "" if port in (None, -1) else f" (port {port} there)"
 
 
 def _key(session: dict) -> tuple:

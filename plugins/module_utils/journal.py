@@ -20,8 +20,8 @@ from collections.abc import Iterator
 from datetime import datetime, timezone
 
 from . import sizes
-from .cluster_sessions import words
 from .run_holder import user_name
+from .stores.session_names import words
 
 EFFECTS = {
     "handover_record": "record",

@@ -14,7 +14,6 @@ Under ``spare`` are the ``ports`` and ``consoles`` of the database's other poole
 from __future__ import annotations
 
 import ipaddress
-import re
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
@@ -23,7 +22,6 @@ from .addresses import split
 GROUP = "postgres_poolers"
 PGBOUNCER = "pgbouncer"
 _LOCAL_SOCKET = -1
-_ADDED_HOST = re.compile(r" - (?:[0-9a-f.:\[\]]+|unix\S*):[0-9]+\Z")
 
 
 class PoolerHost(NamedTuple):
@@ -123,14 +121,3 @@ def holds(process: Mapping, look: Mapping, session: Mapping, server: Mapping) ->
 def is_loopback(address: str) -> bool:
     """Whether every host has this address, so that it names none."""
     return ipaddress.ip_address(address).is_loopback
-
-
-def own_name(application: str) -> str:
-    """The name that a client gave itself: with application_name_add_host, PgBouncer adds its address and port."""
-    return _ADDED_HOST.sub("", application)
-
-
-def is_named(session: Mapping, entries: Sequence[Mapping]) -> bool:
-    """Whether one of ``entries`` has the ``user`` and the ``application`` of ``session``."""
-    names = (session["application"], own_name(session["application"]))
-    return any({"user": session["user"], "application": name} in entries for name in names)

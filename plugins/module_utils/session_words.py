@@ -9,7 +9,8 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping, Sequence
 
-from .pooler_sessions import GROUP, own_name
+from .pooler_sessions import GROUP
+from .stores.session_names import own_name
 
 _FIND_IT = "As root on the machine with that address, ss -tnp shows which process has that port. Stop it."
 _LIKE_A_NODE = (

@@ -37,12 +37,18 @@ def files() -> list[str]:
 
 
 def added_since(commit: str) -> list[str]:
-    """The files that the commit did not have under their name. Raises LookupError where git does not know it."""
+    """The files that the commit did not have, under any name. Raises LookupError where git does not know it."""
     known = subprocess.run([*GIT, "cat-file", "-e", f"{commit}^{{commit}}"], cwd=ROOT, capture_output=True, check=False)
     if known.returncode != 0:
         raise LookupError(f"this clone has no history back to {commit[:7]}")
-    tracked = _listed("diff", "--name-only", "--no-renames", "--diff-filter=A", commit)
-    return sorted({*tracked, *_listed("ls-files", "--others", "--exclude-standard")})
+    old = set(_lines("ls-tree", "-r", "--name-only", commit))
+    # Each move is followed in its own commit, where the file is still nearly the same.
+    changes = ("--find-renames", "--diff-filter=R", "--name-status")
+    for line in _lines("log", "--reverse", "--format=", *changes, f"{commit}..") + _lines("diff", *changes, "HEAD"):
+        _likeness, before, after = line.split("\t")
+        if before in old:
+            old.add(after)
+    return [name for name in files() if name not in old]
 
 
 def is_published(*places: str) -> bool:
@@ -54,6 +60,11 @@ def is_published(*places: str) -> bool:
     changed = subprocess.run(command, cwd=ROOT, stdout=subprocess.PIPE, check=True).stdout.decode().split("\0")
     new = _listed("ls-files", "--others", "--exclude-standard")
     return not any(name.startswith(places) for name in (*changed, *new))
+
+
+def _lines(*command: str) -> list[str]:
+    said = subprocess.run([*GIT, *command], cwd=ROOT, stdout=subprocess.PIPE, check=True, text=True).stdout
+    return [line for line in said.splitlines() if line]
 
 
 def _listed(*command: str) -> list[str]:

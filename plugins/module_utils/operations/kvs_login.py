@@ -9,12 +9,12 @@ from __future__ import annotations
 from contextlib import closing
 
 from ..arguments import KVS
-from ..cluster_sessions import words
 from ..proofs import NODE_KINDS, Guard, guard_of, require_each
 from ..refusal import Refusal
 from ..stores.interface import LoginChange, Store
 from ..stores.lock import require_guard
 from ..stores.opening import open_store
+from ..stores.session_names import words
 
 DISABLED = "disabled"
 

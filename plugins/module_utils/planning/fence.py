@@ -14,10 +14,10 @@ from __future__ import annotations
 
 from typing import Mapping
 
-from ..cluster_sessions import words
 from ..identity import same_kvs
 from ..refusal import Refusal
 from ..session_words import like_nodes
+from ..stores.session_names import words
 from .facts import TIMELOCK, Course, Service
 
 _KNOWN = (

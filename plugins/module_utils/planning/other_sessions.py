@@ -10,10 +10,11 @@ from collections.abc import Mapping
 
 from ..addresses import AddressSet, split
 from ..client_config.service_way import DRIVERS_NAME
-from ..cluster_sessions import STORE, words
+from ..cluster_sessions import STORE
 from ..pooler_sessions import of_nodes
 from ..refusal import Refusal
 from ..session_words import AWAIT_THE_LOCK, advice, entries, holders, like_nodes
+from ..stores.session_names import words
 from .facts import MIGRATE, MOVES, RENAME, REVERSE, Course, Node, Service
 from .session_way import connections, ends_of, is_newer
 

@@ -12,9 +12,10 @@ from __future__ import annotations
 from typing import Callable, Mapping
 
 from ..addresses import AddressSet, Endpoints, split
-from ..cluster_sessions import HOSTS, NODES, STORE, strangers, words
+from ..cluster_sessions import HOSTS, NODES, STORE, strangers
 from ..pooler_sessions import GROUP, is_loopback, of_nodes, ports_of
 from ..refusal import Refusal
+from ..stores.session_names import words
 from . import other_sessions, spare_poolers
 from .facts import MIGRATE, MOVES, Course, Node, Service
 from .other_sessions import is_postgres, left_out

@@ -11,11 +11,11 @@ from datetime import datetime
 from typing import NamedTuple
 
 from ..addresses import spelled
-from ..pooler_sessions import is_named
 from ..printable import brief
 from ..refusal import Refusal
 from .postgres_connection import APPLICATION_NAME, CONNECT_TIMEOUT_SECONDS, patience
 from .postgres_parameters import environment, parameters_of
+from .session_names import is_named
 
 try:
     import psycopg

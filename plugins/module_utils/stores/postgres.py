@@ -9,7 +9,6 @@ from __future__ import annotations
 import time
 
 from ..bound import ACTIVE, INVALIDATED, StoreState
-from ..cluster_sessions import words
 from ..proofs import Guard
 from ..refusal import Refusal
 from . import (
@@ -39,6 +38,7 @@ from .interface import (
 from .postgres_connection import ConnectionLost, PostgresConnection
 from .postgres_parameters import hosts_of
 from .postgres_table import LEGACY, LIVE, Place
+from .session_names import words
 
 SESSIONS_END_SECONDS = 15
 QUIET_LOOKS = 3

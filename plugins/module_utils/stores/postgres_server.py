@@ -7,11 +7,11 @@
 from __future__ import annotations
 
 from ..addresses import joined, spelled
-from ..pooler_sessions import is_named, own_name
 from ..refusal import Refusal
 from ..way import taken
 from .postgres_connection import APPLICATION_NAME, as_itself, server_of
 from .postgres_withheld import POSITION, STARTED, is_standby, rows_of, value_of
+from .session_names import is_named, own_name
 
 _OF_WRITES = ("set_config(text, text, boolean)", "to_regnamespace(text)", "pg_backend_pid()")
 """The functions that a write needs, and that a plan may not call."""

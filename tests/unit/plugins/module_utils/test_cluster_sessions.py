@@ -8,9 +8,10 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.addresses import AddressSet
-from ansible_collections.atlasdb.timelock.plugins.module_utils.cluster_sessions import sessions_of, strangers, words
+from ansible_collections.atlasdb.timelock.plugins.module_utils.cluster_sessions import sessions_of, strangers
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import kvs_sessions_info as operation
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import later_stamp, stamp_now
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.session_names import words
 
 CQL = {"user": "orders", "application": "DataStax", "address": "10.0.0.1", "port": 5001}
 MONITOR = {"user": "monitor", "application": "exporter", "address": "10.0.7.7", "port": 5002}
