@@ -8,13 +8,13 @@ from __future__ import annotations
 
 import base64
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import TIMELOCK
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node_look import NodeConfig
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.client_config import ARGUMENT_SPEC, RUN
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.client_config_info import CONFIG, TARGET
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.journalled import Journalled
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.node_action import NodeAction, went_wrong
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.rendering import Rendering
+from ..module_utils.client_config.node_facts import NodeConfig
+from ..module_utils.client_config.reading import TIMELOCK
+from ..module_utils.operations.client_config import ARGUMENT_SPEC, RUN
+from ..module_utils.operations.client_config_info import CONFIG, TARGET
+from ..plugin_utils.actions.journalled import Journalled
+from ..plugin_utils.actions.node_action import NodeAction, went_wrong
+from ..plugin_utils.hooks.rendering import Rendering
 
 
 def _encoded(text: str | None) -> str | None:

@@ -7,32 +7,20 @@
 from __future__ import annotations
 
 from ansible.module_utils.common.validation import check_type_list
-from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import SSL_OPTIONS
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node_look import describe
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.client_config_info import (
-    ARGUMENT_SPEC,
-    CONFIG,
-    TARGET,
-    TIMELOCK_BLOCK,
-)
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.client_config_reach import (
-    first_question,
-    reach_of,
-)
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.kvs_login_info import login_tried
-from ansible_collections.atlasdb.timelock.plugins.module_utils.printable import key_name
-from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import stamp_now
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.node_action import NodeAction, went_wrong
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.options import refuse_options
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.preload import preload
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.rendering import Rendering
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.task_files import (
-    Findings,
-    has_all_variables,
-    runs_hooks,
-    try_task_files,
-)
+
+from ..module_utils.client_config.node_facts import describe
+from ..module_utils.client_config.transform import SSL_OPTIONS
+from ..module_utils.operations.client_config_info import ARGUMENT_SPEC, CONFIG, TARGET, TIMELOCK_BLOCK
+from ..module_utils.operations.kvs_login_info import login_tried
+from ..module_utils.planning.node_reach import first_question, reach_of
+from ..module_utils.printable import key_name
+from ..module_utils.proofs import stamp_now
+from ..module_utils.refusal import Refusal
+from ..plugin_utils.actions.node_action import NodeAction, went_wrong
+from ..plugin_utils.actions.preload import preload
+from ..plugin_utils.hooks.rendering import Rendering
+from ..plugin_utils.hooks.task_files import Findings, has_all_variables, runs_hooks, try_task_files
+from ..plugin_utils.inventory.options import refuse_options
 
 preload(["filter.fleet"])
 

@@ -8,35 +8,27 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.fleet_plan import ARGUMENT_SPEC, fleet_plan
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.kept_plan import parse_plan
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.plan_lines import hook_warnings, shown_table
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.workflow import JOB, refuse_job
-from ansible_collections.atlasdb.timelock.plugins.module_utils.printable import printable
-from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import boot_id
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.internal_variables import (
-    refuse_internal,
-    refuse_left_in_the_inventory,
-)
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.journalled import JournalledLook
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.misspelt_options import misspelt, unknown, warnings_of
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.operation_action import OperationAction
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.options import (
+from ..module_utils.operations.fleet_plan import ARGUMENT_SPEC, fleet_plan
+from ..module_utils.planning.checks.kept_plan import parse_plan
+from ..module_utils.planning.outputs.plan_lines import hook_warnings, shown_table
+from ..module_utils.planning.outputs.workflow import JOB, refuse_job
+from ..module_utils.printable import printable
+from ..module_utils.proofs import boot_id
+from ..module_utils.refusal import Refusal
+from ..plugin_utils.actions.journalled import JournalledLook
+from ..plugin_utils.actions.operation_action import OperationAction
+from ..plugin_utils.inventory.internal_variables import refuse_internal, refuse_left_in_the_inventory
+from ..plugin_utils.inventory.misspelt_options import misspelt, unknown, warnings_of
+from ..plugin_utils.inventory.options import (
     OF_THE_PLAN,
     file_warnings,
     refuse_options,
     report_warnings,
     version_warnings,
 )
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.service_names import named_nodes
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.task_variables import TaskVariables
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.variable_places import (
-    EXTRA,
-    OF_THE_PLAY,
-    Place,
-    VariablePlaces,
-)
+from ..plugin_utils.inventory.service_names import named_nodes
+from ..plugin_utils.inventory.task_variables import TaskVariables
+from ..plugin_utils.inventory.variable_places import EXTRA, OF_THE_PLAY, Place, VariablePlaces
 
 
 class ActionModule(JournalledLook, OperationAction):

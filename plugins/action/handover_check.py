@@ -8,11 +8,8 @@ from __future__ import annotations
 
 import time
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.handover_check import (
-    ARGUMENT_SPEC,
-    handover_check,
-)
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.operation_action import OperationAction
+from ..module_utils.procedures.handover_check import ARGUMENT_SPEC, handover_check
+from ..plugin_utils.actions.operation_action import OperationAction
 
 
 class ActionModule(OperationAction):

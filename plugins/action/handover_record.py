@@ -6,16 +6,12 @@
 
 from __future__ import annotations
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils import journal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.handover_record import (
-    ARGUMENT_SPEC,
-    RULES,
-    handover_record,
-)
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.run_holder import holder_gone, holder_of_worker
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.journalled import Journalled
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.operation_action import OperationAction
+from ..module_utils.operations.handover_record import ARGUMENT_SPEC, RULES, handover_record
+from ..module_utils.refusal import Refusal
+from ..module_utils.run import journal
+from ..module_utils.run.holder import holder_gone, holder_of_worker
+from ..plugin_utils.actions.journalled import Journalled
+from ..plugin_utils.actions.operation_action import OperationAction
 
 
 class ActionModule(Journalled, OperationAction):

@@ -7,20 +7,11 @@
 from __future__ import annotations
 
 from ansible.plugins.action import ActionBase
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.handover_report import (
-    ARGUMENT_SPEC,
-    RULES,
-    file_of,
-    summary,
-    with_earlier,
-)
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.workflow import JOB, ended_well
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.last_words import note_verdict
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.run_reports import (
-    report_now,
-    write_of_killed,
-    write_report,
-)
+
+from ..module_utils.planning.outputs.workflow import JOB, ended_well
+from ..module_utils.report.handover_report import ARGUMENT_SPEC, RULES, file_of, summary, with_earlier
+from ..plugin_utils.output.last_screen import note_verdict
+from ..plugin_utils.output.run_reports import report_now, write_of_killed, write_report
 
 
 class ActionModule(ActionBase):

@@ -11,19 +11,14 @@ from functools import partial
 from typing import Any
 
 from ansible.plugins.action import ActionBase
-from ansible_collections.atlasdb.timelock.plugins.module_utils.journal import EFFECTS, LOOKS
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.handover_step import (
-    ARGUMENT_SPEC,
-    handover_step,
-)
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.step_arguments import (
-    registered,
-    store_host_looks,
-)
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.steps import TASKS
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.node_action import COLLECTION
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.preload import preload
+
+from ..module_utils.procedures.arguments import registered, store_host_looks
+from ..module_utils.procedures.handover_step import ARGUMENT_SPEC, handover_step
+from ..module_utils.procedures.table import TASKS
+from ..module_utils.refusal import Refusal
+from ..module_utils.run.journal import EFFECTS, LOOKS
+from ..plugin_utils.actions.node_action import COLLECTION
+from ..plugin_utils.actions.preload import preload
 
 preload(f"action.{module}" for module in (*EFFECTS, *LOOKS))
 

@@ -6,9 +6,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.kvs_login import ARGUMENT_SPEC, kvs_login
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.journalled import Journalled
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.operation_action import OperationAction
+from ..module_utils.operations.kvs_login import ARGUMENT_SPEC, kvs_login
+from ..plugin_utils.actions.journalled import Journalled
+from ..plugin_utils.actions.operation_action import OperationAction
 
 
 class ActionModule(Journalled, OperationAction):

@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.timed_action import TimedAction
+from ..plugin_utils.actions.timed_action import TimedAction
 
 
 class ActionModule(TimedAction):

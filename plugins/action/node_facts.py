@@ -11,8 +11,9 @@ from typing import Any
 
 from ansible.errors import AnsibleError
 from ansible.plugins.action.gather_facts import ActionModule as GathersFacts
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.reconnecting import Reconnecting
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.task_files import OPTIONS, runs_hooks
+
+from ..plugin_utils.actions.reconnecting import Reconnecting
+from ..plugin_utils.hooks.task_files import OPTIONS, runs_hooks
 
 
 class ActionModule(Reconnecting, GathersFacts):

@@ -7,7 +7,8 @@
 from __future__ import annotations
 
 from ansible.plugins.action.normal import ActionModule as RunsModule
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.reconnecting import Reconnecting
+
+from ..plugin_utils.actions.reconnecting import Reconnecting
 
 
 class ActionModule(Reconnecting, RunsModule):

@@ -6,8 +6,8 @@
 
 from __future__ import annotations
 
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.journalled import Journalled
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.proving_action import ProvingAction
+from ..plugin_utils.actions.journalled import Journalled
+from ..plugin_utils.actions.proving_action import ProvingAction
 
 
 class ActionModule(Journalled, ProvingAction):

@@ -8,9 +8,10 @@ from __future__ import annotations
 
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
-from ansible_collections.atlasdb.timelock.plugins.module_utils.printable import printable
-from ansible_collections.atlasdb.timelock.plugins.modules.say import ARGUMENT_SPEC
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.last_words import prints_like_the_default_callback
+
+from ..module_utils.printable import printable
+from ..modules.say import ARGUMENT_SPEC
+from ..plugin_utils.output.last_screen import prints_like_the_default_callback
 
 
 class ActionModule(ActionBase):

@@ -15,13 +15,14 @@ from collections.abc import Mapping
 
 from ansible.playbook.task import Task
 from ansible.plugins.action import ActionBase
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.verdict import FAILED, outcome, voice_of
-from ansible_collections.atlasdb.timelock.plugins.module_utils.printable import printable
-from ansible_collections.atlasdb.timelock.plugins.module_utils.steps import for_role
-from ansible_collections.atlasdb.timelock.plugins.modules.service_play import ARGUMENT_SPEC
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inner_play import listen, run_play
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.preload import preload
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.task_variables import parameters_of
+
+from ..module_utils.planning.outputs.verdict import FAILED, outcome, voice_of
+from ..module_utils.printable import printable
+from ..module_utils.procedures.table import for_role
+from ..modules.service_play import ARGUMENT_SPEC
+from ..plugin_utils.actions.preload import preload
+from ..plugin_utils.inner_play import listen, run_play
+from ..plugin_utils.inventory.task_variables import parameters_of
 
 preload(["action.handover_step"])
 listen()

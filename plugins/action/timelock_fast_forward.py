@@ -5,12 +5,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timelock_fast_forward import (
-    ARGUMENT_SPEC,
-    timelock_fast_forward,
-)
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.journalled import Journalled
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.operation_action import OperationAction
+from ..module_utils.operations.timelock_fast_forward import ARGUMENT_SPEC, timelock_fast_forward
+from ..plugin_utils.actions.journalled import Journalled
+from ..plugin_utils.actions.operation_action import OperationAction
 
 
 class ActionModule(Journalled, OperationAction):

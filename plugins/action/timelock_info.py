@@ -5,12 +5,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timelock_info import (
-    ARGUMENT_SPEC,
-    timelock_info,
-)
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.journalled import JournalledLook
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.operation_action import OperationAction
+from ..module_utils.operations.timelock_info import ARGUMENT_SPEC, timelock_info
+from ..plugin_utils.actions.journalled import JournalledLook
+from ..plugin_utils.actions.operation_action import OperationAction
 
 
 class ActionModule(JournalledLook, OperationAction):

@@ -6,11 +6,8 @@
 
 from __future__ import annotations
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timelock_server_check import (
-    ARGUMENT_SPEC,
-    timelock_server_check,
-)
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.operation_action import OperationAction
+from ..module_utils.operations.timelock_server_check import ARGUMENT_SPEC, timelock_server_check
+from ..plugin_utils.actions.operation_action import OperationAction
 
 
 class ActionModule(OperationAction):

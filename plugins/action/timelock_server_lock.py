@@ -6,9 +6,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timelock_server_lock import ARGUMENT_SPEC
-from ansible_collections.atlasdb.timelock.plugins.module_utils.run_holder import holder_gone, holder_of_worker
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.node_action import NodeAction
+from ..module_utils.operations.timelock_server_lock import ARGUMENT_SPEC
+from ..module_utils.run.holder import holder_gone, holder_of_worker
+from ..plugin_utils.actions.node_action import NodeAction
 
 
 class ActionModule(NodeAction):

@@ -7,12 +7,10 @@
 from __future__ import annotations
 
 from ansible.utils.display import Display
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timelock_server_plan import (
-    ARGUMENT_SPEC,
-    timelock_server_plan,
-)
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.internal_variables import refuse_internal
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.operation_action import OperationAction
+
+from ..module_utils.operations.timelock_server_plan import ARGUMENT_SPEC, timelock_server_plan
+from ..plugin_utils.actions.operation_action import OperationAction
+from ..plugin_utils.inventory.internal_variables import refuse_internal
 
 
 class ActionModule(OperationAction):

@@ -35,9 +35,10 @@ from ansible import constants as C
 from ansible.errors import AnsibleError
 from ansible.plugins.callback import CallbackBase
 from ansible.template import Templar
-from ansible_collections.atlasdb.timelock.plugins.module_utils.printable import printable
-from ansible_collections.atlasdb.timelock.plugins.module_utils.steps import PUT_BACK, SHORT
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.progress import LONG_SECONDS, Progress, Task
+
+from ..module_utils.printable import printable
+from ..module_utils.procedures.table import PUT_BACK, SHORT
+from ..plugin_utils.output.progress import LONG_SECONDS, Progress, Task
 
 ERASE_LINE = "\r\x1b[K"
 REDRAW_SECONDS = 0.5

@@ -9,8 +9,8 @@ from __future__ import annotations
 import os
 from collections.abc import Mapping, Sequence
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.kept_plan import require_readable
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ..module_utils.planning.checks.kept_plan import require_readable
+from ..module_utils.refusal import Refusal
 
 _MISTAKES = {
     "no entry point": Refusal(

@@ -22,31 +22,26 @@ import yaml
 from ansible.errors import AnsibleError, AnsibleFilterError
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.parsing.yaml.dumper import AnsibleDumper
-from ansible_collections.atlasdb.timelock.plugins.module_utils import journal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.scripts import SLS_SCRIPT
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service_managers import has_pid_file
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import step_arguments
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.handover_report import earlier_reports
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.step_arguments import host_looks
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import (
-    document,
-    expected,
-    status,
-    steadiness,
-    verdict,
-    waves,
-)
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import MIGRATE
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.plan_lines import plan_lines
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.report.outcome import ends_of
-from ansible_collections.atlasdb.timelock.plugins.module_utils.server import configuration
-from ansible_collections.atlasdb.timelock.plugins.module_utils.steps import called_as, for_role, service_ways
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.command_line import command_for, to_type
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.maker import made_by, now
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.options import refuse_options, unread
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.task_variables import as_seen_here
 from jinja2 import Undefined, UndefinedError
+
+from ..module_utils.node.managers.by_name import has_pid_file
+from ..module_utils.node.managers.scripts import SLS_SCRIPT
+from ..module_utils.planning import waves
+from ..module_utils.planning.facts import MIGRATE
+from ..module_utils.planning.outputs import document, expected, status, steadiness, verdict
+from ..module_utils.planning.outputs.plan_lines import plan_lines
+from ..module_utils.procedures import arguments as step_arguments
+from ..module_utils.procedures.arguments import host_looks
+from ..module_utils.procedures.table import called_as, for_role, service_ways
+from ..module_utils.refusal import Refusal
+from ..module_utils.report.handover_report import earlier_reports
+from ..module_utils.report.outcome import ends_of
+from ..module_utils.run import journal
+from ..module_utils.server import configuration
+from ..plugin_utils.inventory.options import refuse_options, unread
+from ..plugin_utils.inventory.task_variables import as_seen_here
+from ..plugin_utils.output.command_line import command_for, to_type
+from ..plugin_utils.output.maker import made_by, now
 
 SERVICE_VARIABLES = (
     "atlasdb_version",

@@ -9,8 +9,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from ansible.errors import AnsibleFilterError
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import workflow
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+
+from ..module_utils.planning.outputs import workflow
+from ..module_utils.refusal import Refusal
 
 
 def plan_workflow(path: str, settings: Mapping, found: Mapping) -> dict:

@@ -328,7 +328,7 @@ other_servers:
 """
 
 from ..module_utils.operation import run_module
-from ..module_utils.operations.handover_check import ARGUMENT_SPEC, handover_check
+from ..module_utils.procedures.handover_check import ARGUMENT_SPEC, handover_check
 
 
 def main():

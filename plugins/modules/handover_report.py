@@ -92,7 +92,7 @@ killed:
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils.operations.handover_report import ARGUMENT_SPEC, RULES
+from ..module_utils.report.handover_report import ARGUMENT_SPEC, RULES
 
 
 def main():

@@ -373,7 +373,7 @@ do:
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils.operations.handover_step import ARGUMENT_SPEC
+from ..module_utils.procedures.handover_step import ARGUMENT_SPEC
 
 
 def main() -> None:

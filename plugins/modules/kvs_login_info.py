@@ -98,10 +98,11 @@ untried:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.atlasdb.timelock.plugins.module_utils.addresses import split
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.as_service import Place, in_container_of
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.login_trial import try_login
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.postgres_client import Login
+
+from ..module_utils.addresses import split
+from ..module_utils.node.commands.as_service import Place, in_container_of
+from ..module_utils.node.postgres.client import Login
+from ..module_utils.node.postgres.login_trial import try_login
 
 
 def main() -> None:

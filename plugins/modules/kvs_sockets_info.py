@@ -126,9 +126,10 @@ do:
 import time
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.module_base import run_module
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.servers import look_with_servers
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.sockets import Sockets, Waiting, look
+
+from ..module_utils.node.module_base import run_module
+from ..module_utils.node.processes.servers import look_with_servers
+from ..module_utils.node.processes.sockets import Sockets, Waiting, look
 
 
 def main() -> None:

@@ -78,17 +78,17 @@ class _CompilingOnce(zipimport.zipimporter):
 def main() -> None:
     sys.path_hooks.insert(0, _CompilingOnce)
     # Only what is needed is imported. Ansible finds what to pack by these statements.
-    from ansible_collections.atlasdb.timelock.plugins.module_utils.node.module_base import run_operation
+    from ..module_utils.node.module_base import run_operation
 
     module = (_load_params() or {}).get("module")  # ansible-test has it return None
     if module == "node_info":
-        from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.node_info import OPERATION
+        from ..module_utils.operations.node_info import OPERATION
     elif module == "node_stage":
-        from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.node_stage import OPERATION
+        from ..module_utils.operations.node_stage import OPERATION
     elif module == "node_offline":
-        from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.node_offline import OPERATION
+        from ..module_utils.operations.node_offline import OPERATION
     elif module == "node_online":
-        from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.node_online import OPERATION
+        from ..module_utils.operations.node_online import OPERATION
     else:
         AnsibleModule(ARGUMENT_SPEC, supports_check_mode=True)  # refuses, and names the choices
         return

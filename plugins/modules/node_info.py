@@ -298,8 +298,8 @@ python:
   type: str
 """
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.module_base import run_operation
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.node_info import OPERATION
+from ..module_utils.node.module_base import run_operation
+from ..module_utils.operations.node_info import OPERATION
 
 
 def main() -> None:

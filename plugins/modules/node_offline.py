@@ -131,8 +131,8 @@ elapsed_at_proof:
   type: float
 """
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.module_base import run_operation
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.node_offline import OPERATION
+from ..module_utils.node.module_base import run_operation
+from ..module_utils.operations.node_offline import OPERATION
 
 
 def main() -> None:

@@ -179,8 +179,8 @@ elapsed_at_proof:
   type: float
 """
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.module_base import run_operation
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.node_online import OPERATION
+from ..module_utils.node.module_base import run_operation
+from ..module_utils.operations.node_online import OPERATION
 
 
 def main() -> None:

@@ -88,8 +88,8 @@ staged:
   type: dict
 """
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.module_base import run_operation
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.node_stage import OPERATION
+from ..module_utils.node.module_base import run_operation
+from ..module_utils.operations.node_stage import OPERATION
 
 
 def main() -> None:

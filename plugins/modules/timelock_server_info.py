@@ -142,7 +142,8 @@ java_looked:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.atlasdb.timelock.plugins.module_utils.server.look import look
+
+from ..module_utils.server.look import look
 
 
 def main():

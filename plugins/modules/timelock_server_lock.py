@@ -86,11 +86,8 @@ do:
   type: str
 """
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operation import run_module
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timelock_server_lock import (
-    ARGUMENT_SPEC,
-    timelock_server_lock,
-)
+from ..module_utils.operation import run_module
+from ..module_utils.operations.timelock_server_lock import ARGUMENT_SPEC, timelock_server_lock
 
 
 def main() -> None:

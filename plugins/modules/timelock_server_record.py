@@ -77,15 +77,8 @@ record:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.atlasdb.timelock.plugins.module_utils.server.record import (
-    FOUNDED,
-    FOUNDING,
-    SERVING,
-    public,
-    read,
-    renewed,
-    write,
-)
+
+from ..module_utils.server.record import FOUNDED, FOUNDING, SERVING, public, read, renewed, write
 
 
 def main():

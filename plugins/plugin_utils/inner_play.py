@@ -29,7 +29,8 @@ from ansible.executor.task_queue_manager import TaskQueueManager
 from ansible.playbook.play import Play
 from ansible.playbook.task import Task
 from ansible.utils.display import Display
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils import ansible_insides as insides
+
+from . import ansible_insides as insides
 
 _TASK_START = "v2_playbook_on_task_start"
 _PLAY_START = "v2_playbook_on_play_start"

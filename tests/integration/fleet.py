@@ -22,7 +22,7 @@ from pathlib import Path
 
 import pytest
 import yaml
-from ansible_collections.atlasdb.timelock.plugins.module_utils import steps
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import table as steps
 
 from lab import by_hand, controller_python, inventory, playbooks, processes
 from lab.cassandra import distribution

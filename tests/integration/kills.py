@@ -16,9 +16,9 @@ from types import MappingProxyType
 from typing import NamedTuple
 
 import yaml
-from ansible_collections.atlasdb.timelock.plugins.module_utils.journal import EFFECTS
-from ansible_collections.atlasdb.timelock.plugins.module_utils.steps import STEPS as TITLED
-from ansible_collections.atlasdb.timelock.plugins.module_utils.steps import TASKS, WAYS, for_role
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import STEPS as TITLED
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import TASKS, WAYS, for_role
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import EFFECTS
 
 from fleet import REVERSE_STEPS, STEPS, Fleet, Run
 from lab import playbooks

@@ -17,12 +17,12 @@ from types import SimpleNamespace
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils import operations
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import coordinator
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.handover_step import handover_step
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import MIGRATE, NEW_LIST, RENAME, REVERSE
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import coordinator
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handover_step import handover_step
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard, stamp_now
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import cassandra
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra_row import LIVE, decode, encode
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import store as cassandra
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import LIVE, decode, encode
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import PUNCH_TABLE
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import key_of

@@ -12,9 +12,13 @@ import os
 import threading
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.document import FORMAT
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.workflow import JOB, ended_well, refuse_job
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.workflow import workflow as workflow_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.document import FORMAT
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.workflow import (
+    JOB,
+    ended_well,
+    refuse_job,
+)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.workflow import workflow as workflow_of
 
 from awx_here import FAILED, NODES, NOT_RUN, NOT_WEIGHED, SUCCESSFUL, WORKFLOWS, Awx, collections_path, run_workflow
 from fleet import Run

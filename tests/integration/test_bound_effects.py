@@ -18,7 +18,8 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import
     timestamp_restore,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import CONFIGURED, SERVING, stamp_now
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import postgres, postgres_connection
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import connection as postgres_connection
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import store as postgres
 
 from module_calls import call
 from node_parts.host import wait_for

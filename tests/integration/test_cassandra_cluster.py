@@ -13,12 +13,12 @@ import threading
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import (
-    cassandra,
-    cassandra_connection,
-    cassandra_record,
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import (
+    connection as cassandra_connection,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra_row import encode
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import record as cassandra_record
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import store as cassandra
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import encode
 from cassandra import ConsistencyLevel, OperationTimedOut
 
 import cassandra_here

@@ -20,17 +20,17 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import LARGEST_BOUND
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import (
-    cassandra,
-    cassandra_connection,
-    cassandra_record,
-    cassandra_row,
-    cassandra_thrift,
+from ansible_collections.atlasdb.timelock.plugins.module_utils.route import taken
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import (
+    connection as cassandra_connection,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra_row import encode
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import record as cassandra_record
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import row as cassandra_row
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import store as cassandra
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import thrift as cassandra_thrift
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import encode
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import Punch, key_of
-from ansible_collections.atlasdb.timelock.plugins.module_utils.way import taken
 from cassandra import (
     ConsistencyLevel,
     InvalidRequest,

@@ -15,8 +15,8 @@ import subprocess
 from urllib.parse import urlsplit
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.as_service import Place
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.client_ssl import (
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.as_service import Place
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.client_ssl import (
     FAILS,
     MAY_FAIL,
     UNCHECKED,

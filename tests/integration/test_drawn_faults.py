@@ -13,7 +13,7 @@ import subprocess
 import time
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.names import is_hold
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.names import is_hold
 
 from drawn_faults import PROCEDURES, Draw, Scene, connection_is_lost, controller_is_killed
 from fleet import Fleet, Run, fleet, lab, wait_for

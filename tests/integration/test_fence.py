@@ -16,7 +16,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.fleet_plan import fence_look
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.kvs_login import kvs_login
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import NODE_KINDS, stamp_now
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import postgres
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import store as postgres
 
 from stores import opened, refused
 

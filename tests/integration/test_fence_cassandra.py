@@ -17,16 +17,16 @@ import pytest
 import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.fleet_plan import fence_look
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.kvs_login import kvs_login
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.fence import against_shutting_out
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import Node, Service, Timelock
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fence import against_shutting_out
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import NODE_KINDS, Guard, stamp_now
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import (
-    cassandra_connection,
-    cassandra_login,
-    cassandra_trial,
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import (
+    connection as cassandra_connection,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra_connection import CassandraConnection
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import login as cassandra_login
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import trial as cassandra_trial
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.connection import CassandraConnection
 from cassandra import Unauthorized
 from cassandra.auth import PlainTextAuthProvider
 from cassandra.cluster import NoHostAvailable

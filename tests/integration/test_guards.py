@@ -19,8 +19,8 @@ from without_guards import GUARDS_FILE, NOTICED_FILE, selects
 ROOT = Path(__file__).resolve().parents[2]
 UNITS = "tests/unit/plugins/module_utils"
 PLAN = f"{UNITS}/planning"
-OWNERSHIP = f"{UNITS}/node/test_ownership.py"
-SWITCHING = f"{UNITS}/node/test_switching.py"
+OWNERSHIP = f"{UNITS}/node/processes/test_ownership.py"
+SWITCHING = f"{UNITS}/node/files/test_switching.py"
 NEXT = f"{PLAN}/test_next_command.py"
 STORE = "tests/integration/test_postgres_store.py"
 MODULES = "tests/integration/test_kvs_modules.py"
@@ -44,40 +44,40 @@ class Guard(NamedTuple):
 
 GUARDS = {
     "the_invalidation_compares_the_bound": Guard(
-        "stores/postgres.py", "number != expected_bound",
+        "stores/postgres/store.py", "number != expected_bound",
         f"{STORE}::TestPostgres::test_a_bound_that_is_not_the_expected_one_is_left_alone",
     ),
     "what_only_the_primary_has_is_not_done": Guard(
-        "stores/postgres.py", "not confirmed and self._connection.standbys().any_synchronous",
+        "stores/postgres/store.py", "not confirmed and self._connection.standbys().any_synchronous",
         f"{EFFECTS}::test_no_invalidation_counts_while_a_synchronous_standby_is_away",
     ),
     "an_asynchronous_standby_is_waited_for": Guard(
-        "stores/postgres.py", "standbys.are_behind(position)",
+        "stores/postgres/store.py", "standbys.are_behind(position)",
         f"{EFFECTS}::test_an_invalidation_waits_for_an_asynchronous_standby_that_is_behind",
     ),
     "a_change_by_the_client_waits_for_the_standbys": Guard(
-        "stores/postgres.py", "self._standbys_that_have_it(confirmed=False)",
+        "stores/postgres/store.py", "self._standbys_that_have_it(confirmed=False)",
         f"{EFFECTS}::test_the_run_that_leaves_the_change_to_a_client_waits_for_the_synchronous_standby_too", "()",
     ),
     "a_server_that_withholds_its_timeline_must_have_run_on": Guard(
         "identity.py", "started[0] != started[1]", f"{UNITS}/test_identity.py"
     ),
     "a_change_of_the_bound_is_read_back": Guard(
-        "stores/postgres.py", "is_achieved(after)",
+        "stores/postgres/store.py", "is_achieved(after)",
         f"{STORE}::test_a_value_that_a_trigger_puts_in_place_of_ours_is_noticed", "True",
     ),
     "a_restored_bound_is_above_all_that_is_known": Guard(
-        "stores/bound_changes.py", "max(at_least, known + 1)", f"{UNITS}/test_bound_changes.py", "at_least"
+        "stores/bound_changes.py", "max(at_least, known + 1)", f"{UNITS}/stores/test_bound_changes.py", "at_least"
     ),
     "a_bound_below_what_is_on_record_is_none": Guard(
-        "planning/numbers.py", "numbers and number < on_record", f"{UNITS}/planning/test_fleet_plan.py"
+        "planning/checks/numbers.py", "numbers and number < on_record", f"{UNITS}/planning/test_fleet_plan.py"
     ),
     "a_host_is_a_node_of_one_service": Guard(
-        "planning/inventory.py", 'node["service"] and len(named) > 1', f"{UNITS}/planning/test_fleet_plan.py"
+        "planning/checks/inventory.py", 'node["service"] and len(named) > 1', f"{UNITS}/planning/test_fleet_plan.py"
     ),
     "a_witness_above_the_bound_speaks_against_it": Guard(
-        "planning/numbers.py", "wrong = witness_above(number, witnesses, fresh if on_timelock else None)",
-        f"{UNITS}/operations/test_handover_check.py", "wrong = None",
+        "planning/checks/numbers.py", "wrong = witness_above(number, witnesses, fresh if on_timelock else None)",
+        f"{UNITS}/procedures/test_handover_check.py", "wrong = None",
     ),
     "the_store_is_the_one_that_the_run_began_with": Guard(
         "identity.py", "difference = same_kvs(before, now)", f"{UNITS}/test_identity.py", "difference = None"
@@ -86,46 +86,46 @@ GUARDS = {
         "identity.py", 'int(now.get("position", 0)) < int(before.get("position", 0))', f"{UNITS}/test_identity.py"
     ),
     "the_table_is_the_one_that_the_login_of_the_service_finds": Guard(
-        "stores/postgres.py", 'kvs.get("service_user") or ',
+        "stores/postgres/store.py", 'kvs.get("service_user") or ',
         f"{TABLE}::test_every_effect_is_on_the_table_of_the_service_whatever_the_login_itself_finds", "",
     ),
     "a_table_is_not_chosen_of_several_where_nobody_can_tell": Guard(
-        "stores/postgres_table.py", "schemas is None and len(found) > 1",
+        "stores/postgres/table.py", "schemas is None and len(found) > 1",
         f"{TABLE}::test_where_nobody_can_tell_the_table_both_are_named_with_their_bounds",
     ),
     "an_effect_is_on_the_table_that_was_read": Guard(
-        "stores/postgres_table.py", "now != (place.oid,)",
+        "stores/postgres/table.py", "now != (place.oid,)",
         f"{TABLE}::test_a_table_that_came_in_the_place_of_the_one_that_was_read_is_not_touched",
     ),
     "an_effect_is_on_the_table_on_record": Guard(
-        "stores/postgres.py", "known not in (None, place.oid)",
+        "stores/postgres/store.py", "known not in (None, place.oid)",
         f"{TABLE}::test_no_effect_of_a_run_is_on_another_table_than_the_one_on_its_record",
     ),
     "no_variable_of_the_controller_leads_a_connection_elsewhere": Guard(
-        "stores/postgres_connection.py", "environment.unheard()",
+        "stores/postgres/connection.py", "environment.unheard()",
         "tests/integration/test_postgres_connection.py"
         "::test_several_connections_at_once_are_all_made_without_the_environment",
         "threading.Lock()",
     ),
     "the_running_service_uses_the_store_that_was_read": Guard(
-        "planning/wall_clock_checks.py", "silent = _silent(service)", f"{UNITS}/planning/test_wall_clock_checks.py",
-        "silent = []",
+        "planning/checks/wall_clock_checks.py", "silent = _silent(service)",
+        f"{UNITS}/planning/checks/test_wall_clock_checks.py", "silent = []",
     ),
     "timestamps_that_went_back_are_found": Guard(
-        "planning/wall_clock_checks.py", 'after["at"] - before["at"] > explained + _SLACK',
-        f"{UNITS}/planning/test_wall_clock_checks.py",
+        "planning/checks/wall_clock_checks.py", 'after["at"] - before["at"] > explained + _SLACK',
+        f"{UNITS}/planning/checks/test_wall_clock_checks.py",
     ),
     "an_effect_needs_the_lock_of_its_run": Guard(
-        "stores/lock.py", 'holder.get("run_id") != guard.run_id', f"{UNITS}/test_lock.py"
+        "stores/lock.py", 'holder.get("run_id") != guard.run_id', f"{UNITS}/stores/test_lock.py"
     ),
     "an_effect_needs_the_epoch_of_its_lock": Guard(
-        "stores/lock.py", "record.epoch != guard.epoch", f"{UNITS}/test_lock.py"
+        "stores/lock.py", "record.epoch != guard.epoch", f"{UNITS}/stores/test_lock.py"
     ),
     "a_lock_is_taken_from_another_run_only_by_its_name": Guard(
-        "stores/lock.py", 'holder.get("run_id") != take_over', f"{UNITS}/test_lock.py"
+        "stores/lock.py", 'holder.get("run_id") != take_over', f"{UNITS}/stores/test_lock.py"
     ),
     "a_node_obeys_no_run_of_an_earlier_epoch": Guard(
-        "node/epoch.py", 'found["epoch"] > run.epoch', f"{UNITS}/node/test_epoch.py"
+        "node/files/epoch.py", 'found["epoch"] > run.epoch', f"{UNITS}/node/files/test_epoch.py"
     ),
     "a_proof_grows_old": Guard("proofs.py", "seconds > max_age", f"{UNITS}/test_proofs.py"),
     "nobody_is_looked_for_before_the_last_node_is_held": Guard(
@@ -138,23 +138,23 @@ GUARDS = {
         "proofs.py", "fresh <= above", f"{UNITS}/test_proofs.py"
     ),
     "what_is_read_back_is_invalidated": Guard(
-        "operations/judgements.py", 'store["state"] != INVALIDATED', f"{UNITS}/operations/test_handover_check.py"
+        "procedures/checks/migration.py", 'store["state"] != INVALIDATED', f"{UNITS}/procedures/test_handover_check.py"
     ),
     "what_is_read_back_has_ts_as_its_backup": Guard(
-        "operations/judgements.py", "if number != ts:\n        raise Refusal(",
-        f"{UNITS}/operations/test_handover_check.py", "if False:\n        raise Refusal(",
+        "procedures/checks/migration.py", "if number != ts:\n        raise Refusal(",
+        f"{UNITS}/procedures/test_handover_check.py", "if False:\n        raise Refusal(",
     ),
     "timelock_is_above_ts_before_a_node_starts": Guard(
-        "operations/judgements.py", "fresh <= ts",
-        f"{UNITS}/operations/test_handover_check.py",
+        "procedures/checks/migration.py", "fresh <= ts",
+        f"{UNITS}/procedures/test_handover_check.py",
     ),
     "the_lock_was_not_lost_since_ts_was_read": Guard(
-        "operations/judgements.py", "(run_id, epoch) != _lock(expected)",
-        f"{UNITS}/operations/test_handover_check.py",
+        "procedures/checks/migration.py", "(run_id, epoch) != _lock(expected)",
+        f"{UNITS}/procedures/test_handover_check.py",
     ),
     "no_node_goes_back_to_a_store_below_what_was_read_of_it": Guard(
-        "operations/judgements.py", "_number(store) < _read_before(plan, expected)",
-        f"{UNITS}/operations/test_handover_check.py",
+        "procedures/checks/migration.py", "_number(store) < _read_before(plan, expected)",
+        f"{UNITS}/procedures/test_handover_check.py",
     ),
     "a_node_starts_only_with_the_handover_of_its_own_run": Guard(
         "node/online.py", "not handover or str(handover.get(\"epoch\")) != str(run.epoch) or"
@@ -180,22 +180,26 @@ GUARDS = {
         "node.probe.look(seen).processes",
     ),
     "a_process_without_port_or_configuration_is_not_proved": Guard(
-        "node/ownership.py", "if tree & bearers else", OWNERSHIP, "if True else",
+        "node/processes/ownership.py", "if tree & bearers else", OWNERSHIP, "if True else",
     ),
     "a_likely_process_must_be_the_one_that_the_plan_has_seen": Guard(
-        "node/probe.py", "look.verdict.likely & _among(look.processes, planned or [])", OWNERSHIP,
+        "node/processes/probe.py", "look.verdict.likely & _among(look.processes, planned or [])", OWNERSHIP,
         "look.verdict.likely",
     ),
     "a_process_is_known_by_its_number_and_its_start": Guard(
-        "node/probe.py", "(process.pid, process.start) in known", OWNERSHIP, "process.pid in dict(known)",
+        "node/processes/probe.py", "(process.pid, process.start) in known", OWNERSHIP, "process.pid in dict(known)",
     ),
-    "a_process_like_one_of_the_last_hold_has_its_user": Guard("node/processes.py", 'str(user["uid"]), ', OWNERSHIP, ""),
+    "a_process_like_one_of_the_last_hold_has_its_user": Guard(
+        "node/processes/procfs.py", 'str(user["uid"]), ', OWNERSHIP, "",
+    ),
     "a_wrapper_is_the_parent_of_nothing_else": Guard(
-        "node/ownership.py", "other = self._bystander(pid, bearers)", OWNERSHIP, "other = None",
+        "node/processes/ownership.py", "other = self._bystander(pid, bearers)", OWNERSHIP, "other = None",
     ),
-    "the_first_process_is_never_the_services_own": Guard("node/ownership.py", "pid == 1", OWNERSHIP),
-    "a_supervisor_is_never_the_services_own": Guard("node/ownership.py", "names & _SUPERVISORS", OWNERSHIP),
-    "the_login_is_never_the_services_own": Guard("node/ownership.py", "if pid in self.login:", OWNERSHIP, "if False:"),
+    "the_first_process_is_never_the_services_own": Guard("node/processes/ownership.py", "pid == 1", OWNERSHIP),
+    "a_supervisor_is_never_the_services_own": Guard("node/processes/ownership.py", "names & _SUPERVISORS", OWNERSHIP),
+    "the_login_is_never_the_services_own": Guard(
+        "node/processes/ownership.py", "if pid in self.login:", OWNERSHIP, "if False:",
+    ),
     "the_node_looks_again_before_the_hold": Guard("node/offline.py", "doubt is not None", OWNERSHIP),
     "no_stop_script_is_run_on_a_pid_file_that_names_a_stranger": Guard(
         "node/offline.py", "stranger is not None", OWNERSHIP,
@@ -205,22 +209,22 @@ GUARDS = {
     ),
     "nothing_is_killed_unless_that_is_allowed": Guard("node/offline.py", "service.stop_kill", OWNERSHIP, "True"),
     # The plan
-    "a_service_must_see_the_hold": Guard("node/probe.py", " or self._unread(look)", OWNERSHIP, ""),
+    "a_service_must_see_the_hold": Guard("node/processes/probe.py", " or self._unread(look)", OWNERSHIP, ""),
     "a_file_that_is_mounted_by_itself_is_held_only_if_the_mount_ends": Guard(
-        "node/config_in_use.py", "if read and (keeper", OWNERSHIP, "if False and (keeper",
+        "node/files/config_in_use.py", "if read and (keeper", OWNERSHIP, "if False and (keeper",
     ),
     "the_replication_must_bear_it": Guard(
-        "planning/store_checks.py", "concerned and finding.code and not deferred", f"{PLAN}/test_replication.py",
+        "planning/checks/store_checks.py", "concerned and finding.code and not deferred", f"{PLAN}/test_replication.py",
     ),
     "the_probe_of_the_ports_must_see_the_node": Guard(
-        "planning/node_checks.py", "if silent:", f"{PLAN}/test_fleet_plan.py", "if False:",
+        "planning/checks/node_checks.py", "if silent:", f"{PLAN}/test_fleet_plan.py", "if False:",
     ),
     "the_probe_of_the_sessions_must_see_the_node": Guard(
-        "planning/session_visibility.py", "[_not_shown(service, hidden)] if hidden else []",
+        "planning/sessions/visibility.py", "[_not_shown(service, hidden)] if hidden else []",
         f"{PLAN}/test_fleet_plan.py", "[]",
     ),
     "a_node_must_get_through_to_timelock": Guard(
-        "planning/reach_checks.py", "if finding.weight == FAILS:", f"{PLAN}/test_reach_checks.py", "if False:",
+        "planning/checks/reach_checks.py", "if finding.weight == FAILS:", f"{PLAN}/test_reach_checks.py", "if False:",
     ),
     "the_plan_makes_no_namespace": Guard(
         "operations/fleet_plan.py", "if name in listed", f"{UNITS}/operations/test_fleet_plan.py", "",
@@ -229,57 +233,59 @@ GUARDS = {
         "operations/fleet_plan.py", " and not check_mode", f"{UNITS}/operations/test_fleet_plan.py", "",
     ),
     "the_namespace_of_a_service_that_another_run_holds_is_left_alone": Guard(
-        "planning/timelock_checks.py", "record.holder_of_another(take_over, holder_gone) is None",
+        "planning/checks/timelock_checks.py", "record.holder_of_another(take_over, holder_gone) is None",
         f"{PLAN}/test_own_namespaces.py", "True",
     ),
     "a_namespace_of_somebody_else_is_not_used": Guard(
-        "planning/timelock_checks.py", "listed and not (own or used_already or service.request.adopt_namespace)",
+        "planning/checks/timelock_checks.py", "listed and not (own or used_already or service.request.adopt_namespace)",
         f"{PLAN}/test_fleet_plan.py",
     ),
     "a_service_that_has_changed_since_the_plan_is_refused": Guard(
-        "planning/kept_plan.py", "before.get(key) != now[key]", f"{PLAN}/test_applied.py",
+        "planning/checks/kept_plan.py", "before.get(key) != now[key]", f"{PLAN}/test_applied.py",
     ),
     "no_way_begins_while_another_is_unfinished": Guard(
-        "planning/store_checks.py", "unfinished_other_way(service) or ", f"{PLAN}/test_reverse.py", "",
+        "planning/checks/store_checks.py", "unfinished_other_way(service) or ", f"{PLAN}/test_reverse.py", "",
     ),
     "a_timelock_that_answers_is_not_lost": Guard(
-        "planning/reverse.py", "service.fresh_timestamp is not None", f"{PLAN}/test_reverse.py",
+        "planning/procedures/rollback.py", "service.fresh_timestamp is not None", f"{PLAN}/test_reverse.py",
     ),
     "the_number_for_a_lost_timelock_is_above_all_that_is_known": Guard(
-        "planning/reverse.py", "above and not service.live", f"{PLAN}/test_reverse.py",
+        "planning/procedures/rollback.py", "above and not service.live", f"{PLAN}/test_reverse.py",
     ),
     "no_number_is_needed_only_if_every_node_is_still_held": Guard(
-        "planning/timelock_checks.py", " and held and ", f"{PLAN}/test_lost_timelock.py", " and ",
+        "planning/checks/timelock_checks.py", " and held and ", f"{PLAN}/test_lost_timelock.py", " and ",
     ),
     "another_list_has_a_server_that_the_nodes_use": Guard(
-        "planning/server_list.py", "not in_common(used, named)", f"{PLAN}/test_server_list.py",
+        "planning/procedures/server_list.py", "not in_common(used, named)", f"{PLAN}/test_server_list.py",
     ),
     "a_rename_stops_every_node": Guard(
-        "planning/rename.py", "stop=tuple(service.names)", f"{PLAN}/test_rename.py", "stop=()",
+        "planning/procedures/rename.py", "stop=tuple(service.names)", f"{PLAN}/test_rename.py", "stop=()",
     ),
     "a_repair_takes_no_node_for_gone_without_a_word": Guard(
-        "planning/manual_migration.py", "if not names:", f"{PLAN}/test_manual_migration.py", "if True:",
+        "planning/checks/manual_migration.py", "if not names:", f"{PLAN}/test_manual_migration.py", "if True:",
     ),
     "a_repair_needs_a_timelock_that_nobody_has_used": Guard(
-        "planning/numbers.py", 'reached <= int(source["number"])', f"{PLAN}/test_manual_migration.py",
+        "planning/checks/numbers.py", 'reached <= int(source["number"])', f"{PLAN}/test_manual_migration.py",
     ),
     "a_repair_of_the_backup_holds_every_node": Guard(
-        "planning/migrate.py", "if misplaced or ", f"{PLAN}/test_manual_migration.py", "if ",
+        "planning/procedures/migrate.py", "if misplaced or ", f"{PLAN}/test_manual_migration.py", "if ",
     ),
-    "a_node_that_is_down_was_seen_running": Guard("planning/node_checks.py", "node.was_seen and ", NEXT, ""),
-    "a_node_that_is_down_was_seen_at_the_store": Guard("planning/node_checks.py", " and node.name in seen", NEXT, ""),
+    "a_node_that_is_down_was_seen_running": Guard("planning/checks/node_checks.py", "node.was_seen and ", NEXT, ""),
+    "a_node_that_is_down_was_seen_at_the_store": Guard(
+        "planning/checks/node_checks.py", " and node.name in seen", NEXT, "",
+    ),
     "a_node_that_serves_shows_its_session_now": Guard(
-        "planning/session_visibility.py", "service.record.unfinished or node.is_down", NEXT, "True",
+        "planning/sessions/visibility.py", "service.record.unfinished or node.is_down", NEXT, "True",
     ),
     "only_a_namespace_that_a_node_has_is_left_again": Guard("planning/facts.py", " and bool(self.renamed)", NEXT, ""),
     "a_rename_back_is_not_undone_before_it_has_ended": Guard(
         "planning/facts.py", ' and not self.record.get("renames_back")', NEXT, "",
     ),
     "a_rename_back_goes_above_the_new_namespace": Guard(
-        "planning/rename.py", "if service.is_to_be_renamed_back else", NEXT, "if False else",
+        "planning/procedures/rename.py", "if service.is_to_be_renamed_back else", NEXT, "if False else",
     ),
     "a_rollback_does_without_timelock_by_itself_only_if_no_node_was_on_it": Guard(
-        "planning/reverse.py", " or highest_known(service) is None", NEXT, "",
+        "planning/procedures/rollback.py", " or highest_known(service) is None", NEXT, "",
     ),
     "no_node_is_started_by_hand_beside_another_refusal": Guard(
         "planning/next_command.py", '{refusal["code"] for refusal in refusals} != {DOWN}',
@@ -290,17 +296,17 @@ GUARDS = {
         "node/staging.py", 'source not in (about["source_sha256"], about["sha256"])', SWITCHING,
     ),
     "the_hold_replaces_the_configuration": Guard(
-        "node/hold.py", "disk.move(beside.next, beside.path)\n        except", SWITCHING, "pass\n        except",
+        "node/files/hold.py", "disk.move(beside.next, beside.path)\n        except", SWITCHING, "pass\n        except",
     ),
-    "a_hold_must_be_unchanged": Guard("node/hold.py", "not is_intact(beside, marker)", SWITCHING),
+    "a_hold_must_be_unchanged": Guard("node/files/hold.py", "not is_intact(beside, marker)", SWITCHING),
     "a_hold_must_be_unchanged_after_the_look_too": Guard(
         "node/offline.py", "    require_held(node, marker)", SWITCHING, "    pass",
     ),
     "the_processes_of_before_must_be_gone": Guard(
-        "node/probe.py", "self._remembered(remembered, everything) | self._alike", OWNERSHIP, "self._alike",
+        "node/processes/probe.py", "self._remembered(remembered, everything) | self._alike", OWNERSHIP, "self._alike",
     ),
     "no_process_like_them_may_be_there": Guard(
-        "node/probe.py", " | self._alike(remembered, everything)", OWNERSHIP, "",
+        "node/processes/probe.py", " | self._alike(remembered, everything)", OWNERSHIP, "",
     ),
     "nobody_may_listen_on_the_ports": Guard("node/offline.py", "while look.listening:", SWITCHING, "while False:"),
     "no_process_of_the_host_may_be_connected_to_the_store": Guard(
@@ -308,7 +314,7 @@ GUARDS = {
     ),
     "a_held_node_that_comes_up_is_no_rehearsal": Guard("node/hold_trial.py", "if sign:", TRIAL, "if False:"),
     "a_node_works_under_its_lock_file": Guard(
-        "node/lock.py", "fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)",
+        "node/files/lock.py", "fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)",
         f"{NODE}::test_a_module_that_is_stopped_keeps_its_successor_out_and_one_that_waited_obeys_the_newer_run",
         "pass",
     ),
@@ -327,7 +333,7 @@ GUARDS = {
     # The next file, and the start
     "the_new_file_is_what_was_staged": Guard("node/staging.py", 'disk.sha256(staged) != about["sha256"]', SWITCHING),
     "the_source_of_the_new_file_is_what_was_held": Guard(
-        "node/switching.py", 'about["source_sha256"] != marker["sha256"]', SWITCHING,
+        "node/files/switching.py", 'about["source_sha256"] != marker["sha256"]', SWITCHING,
     ),
     "a_file_that_is_there_already_is_the_one_that_the_plan_has_read": Guard(
         "node/online.py", "_require_as_looked_at(node, looked_at)", SWITCHING, "pass",
@@ -350,10 +356,11 @@ GUARDS = {
         f"{MODULES}::test_a_session_is_refused_where_that_is_asked_for_and_named", "    if False:\n",
     ),
     "a_session_of_another_leaves_no_proof": Guard(
-        "operations/kvs_sessions_info.py", "complete and not sessions", f"{UNITS}/test_cluster_sessions.py", "complete",
+        "operations/kvs_sessions_info.py", "complete and not sessions", f"{UNITS}/stores/clients/test_sessions.py",
+        "complete",
     ),
     "every_host_of_cassandra_must_have_been_looked_at": Guard(
-        "cluster_sessions.py", "if not missing:", f"{UNITS}/test_cluster_sessions.py", "if True:",
+        "cluster_sessions.py", "if not missing:", f"{UNITS}/stores/clients/test_sessions.py", "if True:",
     ),
     "every_client_of_a_pooler_counts": Guard(
         "pooler_sessions.py", "direct + pooled", f"{PLAN}/test_session_way.py", "direct",
@@ -365,7 +372,7 @@ GUARDS = {
         "pooler_sessions.py", "return from_there and", f"{PLAN}/test_session_way.py", "return",
     ),
     "a_pooler_that_no_node_uses_is_asked": Guard(
-        "planning/spare_poolers.py", "self._consoles or self._ports", f"{PLAN}/test_session_way.py"
+        "planning/sessions/spare_poolers.py", "self._consoles or self._ports", f"{PLAN}/test_session_way.py"
     ),
     "a_proof_of_the_sessions_is_of_this_database": Guard(
         "proofs.py", '            later_identity(proof.get("kvs_identity") or {}, identity)', f"{UNITS}/test_proofs.py",
@@ -373,23 +380,23 @@ GUARDS = {
     ),
     "all_proofs_are_of_one_run": Guard("proofs.py", "len(guards) > 1", f"{UNITS}/test_proofs.py"),
     "a_fence_ends_the_sessions_of_the_old_login": Guard(
-        "stores/postgres.py", "self._end_sessions(login, guard)",
+        "stores/postgres/store.py", "self._end_sessions(login, guard)",
         f"{FENCE}::test_a_login_is_shut_out_its_sessions_are_ended_and_a_second_time_nothing_changes", "[]",
     ),
     "a_fence_compares_the_lock": Guard(
-        "stores/postgres.py", "self._require_guard(cursor, place, guard)\n            if enabled",
+        "stores/postgres/store.py", "self._require_guard(cursor, place, guard)\n            if enabled",
         f"{FENCE}::test_a_run_that_has_lost_its_lock_shuts_nobody_out_and_lets_nobody_in", "if enabled",
     ),
     "nobody_is_let_in_while_the_store_is_invalidated": Guard(
-        "stores/postgres.py", "require_openable(postgres_table.state(cursor, place, self._table))",
+        "stores/postgres/store.py", "require_openable(postgres_table.state(cursor, place, self._table))",
         f"{FENCE}::test_nobody_is_let_in_again_to_a_store_that_is_invalidated", "pass",
     ),
     "a_fence_on_cassandra_writes_down_what_it_takes": Guard(
-        "stores/cassandra_login.py", "self._note(login, _both(held, self._taken(login)), guard)", CASSANDRA, "pass",
+        "stores/cassandra/login.py", "self._note(login, _both(held, self._taken(login)), guard)", CASSANDRA, "pass",
     ),
-    "a_fence_on_cassandra_is_tried": Guard("stores/cassandra_login.py", "trial.require_refused()", CASSANDRA, "pass"),
+    "a_fence_on_cassandra_is_tried": Guard("stores/cassandra/login.py", "trial.require_refused()", CASSANDRA, "pass"),
     "a_fence_on_cassandra_reads_the_lock": Guard(
-        "stores/cassandra_login.py", "lock.require_guard(self._record.read(), guard)", CASSANDRA, "pass",
+        "stores/cassandra/login.py", "lock.require_guard(self._record.read(), guard)", CASSANDRA, "pass",
     ),
     # The effects
     "a_fast_forward_is_read_back": Guard(
@@ -421,39 +428,39 @@ GUARDS = {
         f"{MODULES}::test_a_timelock_that_is_not_above_the_bound_leaves_it_live",
     ),
     "an_effect_keeps_the_record_locked": Guard(
-        "stores/postgres.py", ", keep=True", f"{STORE}::test_a_lock_cannot_be_taken_over_in_the_middle_of_an_effect",
-        "",
+        "stores/postgres/store.py", ", keep=True",
+        f"{STORE}::test_a_lock_cannot_be_taken_over_in_the_middle_of_an_effect", "",
     ),
     "an_effect_keeps_the_table_locked": Guard(
-        "stores/postgres.py", "postgres_table.lock(cursor, place, self._table)",
+        "stores/postgres/store.py", "postgres_table.lock(cursor, place, self._table)",
         f"{EFFECTS}::test_a_block_that_a_client_takes_while_the_invalidation_waits_is_seen", "pass",
     ),
     "a_lost_session_is_ended_before_the_store_is_read": Guard(
-        "stores/postgres_connection.py", "session and self._settle(session)",
+        "stores/postgres/connection.py", "session and self._settle(session)",
         f"{STORE}::test_a_commit_that_never_arrived_is_read_back_as_not_done_and_cannot_come_late",
     ),
     "the_lock_is_taken_only_at_the_epoch_of_the_plan": Guard(
         "stores/lock.py", "planned is not None and epoch != planned", CASSANDRA,
     ),
     "a_lock_is_taken_without_asking_only_from_the_same_user_and_boot": Guard(
-        "run_holder.py", 'not shares("user", "boot_id")', f"{UNITS}/test_run_holder.py",
+        "run_holder.py", 'not shares("user", "boot_id")', f"{UNITS}/run/test_holder.py",
     ),
-    "cassandra_is_read_at_serial": Guard("stores/cassandra.py", ", serial=True", CASSANDRA, ""),
+    "cassandra_is_read_at_serial": Guard("stores/cassandra/store.py", ", serial=True", CASSANDRA, ""),
     "the_invalidation_on_cassandra_compares_the_bound": Guard(
-        "stores/cassandra.py", "if number != expected:", CASSANDRA, "if False:",
+        "stores/cassandra/store.py", "if number != expected:", CASSANDRA, "if False:",
     ),
     "the_lock_is_read_just_before_a_batch": Guard(
-        "stores/cassandra.py", "                lock.require_guard(self._record.read(), guard)\n", CASSANDRA, "",
+        "stores/cassandra/store.py", "                lock.require_guard(self._record.read(), guard)\n", CASSANDRA, "",
     ),
     "a_write_that_may_still_be_made_has_not_failed": Guard(
-        "stores/cassandra.py", "unseen(problem) if sent else problem", CASSANDRA, "problem",
+        "stores/cassandra/store.py", "unseen(problem) if sent else problem", CASSANDRA, "problem",
     ),
     "a_read_that_fails_after_a_batch_leaves_it_unknown": Guard(
-        "stores/cassandra.py", "as refusal:\n                raise unseen(refusal) if sent", CASSANDRA,
+        "stores/cassandra/store.py", "as refusal:\n                raise unseen(refusal) if sent", CASSANDRA,
         "as refusal:\n                raise refusal if sent",
     ),
     "a_batch_that_is_refused_leaves_an_earlier_one_unknown": Guard(
-        "stores/cassandra.py", 'unreachable":\n                    raise unseen(refusal)', CASSANDRA,
+        "stores/cassandra/store.py", 'unreachable":\n                    raise unseen(refusal)', CASSANDRA,
         'unreachable":\n                    raise refusal',
     ),
     "a_raise_takes_no_invalidation_back": Guard(
@@ -479,114 +486,114 @@ GUARDS = {
     ),
     # The steps
     "no_lock_is_taken_for_a_refused_plan": Guard(
-        "operations/migrate_steps.py", "judgements.require_planned(given.plan)", STEPS, "pass",
+        "procedures/migrate.py", "judgements.require_planned(given.plan)", STEPS, "pass",
     ),
     "no_other_way_has_begun_since_the_plan": Guard(
-        "operations/migrate_steps.py", "require_one_way(given.lock.document, known.direction)", STEPS, "pass",
+        "procedures/migrate.py", "require_one_way(given.lock.document, known.direction)", STEPS, "pass",
     ),
-    "the_intent_is_on_record": Guard("operations/migrate_steps.py", "changes=_intent(known)", STEPS, "changes={}"),
-    "a_rehearsal_asks_timelock_nothing": Guard("operations/migrate_steps.py", "if plan.rehearsal:", STEPS, "if False:"),
+    "the_intent_is_on_record": Guard("procedures/migrate.py", "changes=_intent(known)", STEPS, "changes={}"),
+    "a_rehearsal_asks_timelock_nothing": Guard("procedures/migrate.py", "if plan.rehearsal:", STEPS, "if False:"),
     "every_node_is_proved_gone": Guard(
-        "operations/coordinator.py", "proofs_of_nodes(given.plan.nodes_to_stop, given.stopped)", STEPS, "[]",
+        "procedures/coordinator.py", "proofs_of_nodes(given.plan.nodes_to_stop, given.stopped)", STEPS, "[]",
     ),
     "ts_is_read_when_nobody_uses_the_store": Guard(
-        "operations/migrate_steps.py", "seen.proofs = prove_offline(do, given)\n    seen.store", STEPS,
+        "procedures/migrate.py", "seen.proofs = prove_offline(do, given)\n    seen.store", STEPS,
         "pass\n    seen.store",
     ),
-    "ts_is_on_record": Guard("operations/migrate_steps.py", '{"numbers": {"bound": seen.ts}}', STEPS, "{}"),
+    "ts_is_on_record": Guard("procedures/migrate.py", '{"numbers": {"bound": seen.ts}}', STEPS, "{}"),
     "the_sessions_are_checked_again_before_the_invalidation": Guard(
-        "operations/migrate_steps.py", "seen.proofs = prove_offline(do, given)\n    #", STEPS,
+        "procedures/migrate.py", "seen.proofs = prove_offline(do, given)\n    #", STEPS,
         "seen.proofs = given.read.proofs\n    #",
     ),
     "the_read_back_checks_the_sessions": Guard(
-        "operations/migrate_steps.py", "seen.proofs = prove_alone(do, given)", STEPS,
+        "procedures/migrate.py", "seen.proofs = prove_alone(do, given)", STEPS,
         "seen.proofs = given.read.proofs or given.quiet.proofs",
     ),
     "the_store_that_is_read_back_is_the_same_one": Guard(
-        "operations/judgements.py", 'later_identity(expected["identity"], store["identity"])', STEPS, "pass",
+        "procedures/checks/migration.py", 'later_identity(expected["identity"], store["identity"])', STEPS, "pass",
     ),
     "the_first_node_takes_timestamps_before_the_others_start": Guard(
-        "operations/migrate_steps.py", 'judgements.require_moved(known.first_nodes[0], fresh["moved"], fresh)', STEPS,
+        "procedures/migrate.py", 'judgements.require_moved(known.first_nodes[0], fresh["moved"], fresh)', STEPS,
         "pass",
     ),
     "a_client_that_migrates_itself_needs_the_proofs_of_an_invalidation": Guard(
-        "operations/migrate_steps.py", "seen.proofs = prove_offline(do, given)\n    fresh", STEPS,
+        "procedures/migrate.py", "seen.proofs = prove_offline(do, given)\n    fresh", STEPS,
         "seen.proofs = given.read.proofs\n    fresh",
     ),
     "a_client_that_migrates_itself_is_on_record_first": Guard(
-        "operations/migrate_steps.py", 'write_down(do, known, changes={"own_migration": True})', STEPS, "pass",
+        "procedures/migrate.py", 'write_down(do, known, changes={"own_migration": True})', STEPS, "pass",
     ),
     "a_namespace_is_left_when_nobody_has_a_session": Guard(
-        "operations/reverse_steps.py", "gone + prove_alone(do, given)", STEPS, "gone",
+        "procedures/rollback.py", "gone + prove_alone(do, given)", STEPS, "gone",
     ),
     "the_quiet_period_passes": Guard(
-        "operations/reverse_steps.py", "quiet_seconds=known.outage.quiet_wait", STEPS, "quiet_seconds=0",
+        "procedures/rollback.py", "quiet_seconds=known.outage.quiet_wait", STEPS, "quiet_seconds=0",
     ),
     "the_last_timestamp_follows_the_one_before_without_a_gap": Guard(
-        "operations/reverse_steps.py", "quiet_since=left, ", STEPS, "",
+        "procedures/rollback.py", "quiet_since=left, ", STEPS, "",
     ),
     "an_idle_client_is_found_by_what_it_writes_down": Guard(
-        "operations/reverse_steps.py", "read_store(do, known, written_before=written)", STEPS, "pass",
+        "procedures/rollback.py", "read_store(do, known, written_before=written)", STEPS, "pass",
     ),
     "a_bound_is_made_live_far_above_timelock": Guard(
-        "operations/reverse_checks.py", 'fresh + parse_number(margin, "margin")', STEPS, "fresh",
+        "procedures/checks/rollback.py", 'fresh + parse_number(margin, "margin")', STEPS, "fresh",
     ),
     "a_live_bound_is_guarded_until_all_nodes_serve": Guard(
-        "operations/reverse_steps.py", "guarded=True", STEPS, "guarded=False",
+        "procedures/rollback.py", "guarded=True", STEPS, "guarded=False",
     ),
     "a_bound_is_raised_if_timelock_has_come_near": Guard(
-        "operations/reverse_steps.py", "if raise_to is not None:", STEPS, "if False:",
+        "procedures/rollback.py", "if raise_to is not None:", STEPS, "if False:",
     ),
     "the_nodes_take_a_block_before_the_store_is_opened": Guard(
-        "operations/reverse_steps.py", "if not given.plan.live:", STEPS, "if False:",
+        "procedures/rollback.py", "if not given.plan.live:", STEPS, "if False:",
     ),
     "the_last_timestamp_of_a_namespace_is_above_all_that_is_known": Guard(
-        "operations/start_proofs.py", 'require_above_known(plan, last, "timelock-behind-backup")', STEPS, "pass",
+        "procedures/checks/start_proofs.py", 'require_above_known(plan, last, "timelock-behind-backup")', STEPS, "pass",
     ),
     "the_old_namespace_is_still_quiet_after_a_rename": Guard(
-        "operations/start_proofs.py", "require_quiet(earlier, later)", STEPS, "pass",
+        "procedures/checks/start_proofs.py", "require_quiet(earlier, later)", STEPS, "pass",
     ),
     "another_list_leads_to_the_same_leader": Guard(
-        "operations/rolling_steps.py", "require_one_cluster(node, used, fresh)", STEPS, "pass",
+        "procedures/rolling.py", "require_one_cluster(node, used, fresh)", STEPS, "pass",
     ),
     "a_lost_invalidation_is_made_to_fail_before_nodes_are_put_back": Guard(
-        "operations/put_back_steps.py", "raised = _raise(do, given)", STEPS, "pass",
+        "procedures/failure.py", "raised = _raise(do, given)", STEPS, "pass",
     ),
     "the_raise_after_a_lost_invalidation_takes_none_back": Guard(
-        "operations/put_back_steps.py", "raise_only=True", STEPS, "raise_only=False",
+        "procedures/failure.py", "raise_only=True", STEPS, "raise_only=False",
     ),
     "no_rollback_begins_by_itself_once_a_node_has_served": Guard(
-        "operations/put_back_steps.py", "else plan.has_served", STEPS, "else False",
+        "procedures/failure.py", "else plan.has_served", STEPS, "else False",
     ),
     "a_failed_rename_is_over_only_when_every_node_is_switched": Guard(
-        "operations/put_back_steps.py", " and _all_are_switched(given)", f"{UNITS}/operations/test_steps_back.py", "",
+        "procedures/failure.py", " and _all_are_switched(given)", f"{UNITS}/procedures/test_failure.py", "",
     ),
     "a_rename_whose_namespace_does_not_move_is_not_over": Guard(
-        "operations/put_back_steps.py", ' and any(start.get("failed") for start in given.started)',
-        f"{UNITS}/operations/test_steps_back.py", "",
+        "procedures/failure.py", ' and any(start.get("failed") for start in given.started)',
+        f"{UNITS}/procedures/test_failure.py", "",
     ),
     "a_lost_answer_stays_unknown_when_the_store_is_asked_again": Guard(
-        "operations/coordinator.py", "{**came, **lost}", f"{UNITS}/operations/test_coordinator.py", "came",
+        "procedures/coordinator.py", "{**came, **lost}", f"{UNITS}/procedures/test_coordinator.py", "came",
     ),
     "an_idle_client_is_waited_for_if_no_node_shows_the_way_to_the_store": Guard(
-        "operations/step_arguments.py", ' and not plan.get("sessions_recalled")',
-        f"{UNITS}/operations/test_step_arguments.py", "",
+        "procedures/arguments.py", ' and not plan.get("sessions_recalled")',
+        f"{UNITS}/procedures/test_arguments.py", "",
     ),
     "a_client_that_did_not_migrate_is_invalidated_for": Guard(
-        "operations/put_back_steps.py", "invalidate(do, given._replace(known=known, forwarded=Seen.of(fresh)), seen)",
+        "procedures/failure.py", "invalidate(do, given._replace(known=known, forwarded=Seen.of(fresh)), seen)",
         STEPS, "pass",
     ),
     "no_node_is_put_back_once_another_may_be_on_timelock": Guard(
-        "operations/judgements.py", "if _may_be_on_timelock(plan, starts)",
-        f"{UNITS}/operations/test_handover_check.py", "if False",
+        "procedures/checks/migration.py", "if _may_be_on_timelock(plan, starts)",
+        f"{UNITS}/procedures/test_handover_check.py", "if False",
     ),
     "no_node_is_put_back_while_an_earlier_run_may_give_one_its_file": Guard(
-        "operations/reverse_checks.py", 'step == "prepare" and _may_be_overtaken(plan, lock.document)',
-        f"{UNITS}/operations/test_reverse_checks.py",
+        "procedures/checks/rollback.py", 'step == "prepare" and _may_be_overtaken(plan, lock.document)',
+        f"{UNITS}/procedures/checks/test_rollback.py",
     ),
     "a_client_that_has_migrated_itself_is_not_believed": Guard(
-        "operations/judgements.py", "return handed_over(plan, store, expected, fresh)",
-        f"{UNITS}/operations/test_handover_check.py", "return {}",
+        "procedures/checks/migration.py", "return handed_over(plan, store, expected, fresh)",
+        f"{UNITS}/procedures/test_handover_check.py", "return {}",
     ),
 }  # fmt: skip
 """By what the argument says."""

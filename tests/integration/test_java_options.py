@@ -12,8 +12,8 @@ import shutil
 import subprocess
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.java import java_options
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import Processes
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.java import java_options
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.procfs import Processes
 
 from node_parts.host import wait_for
 

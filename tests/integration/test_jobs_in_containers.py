@@ -13,9 +13,9 @@ import sys
 from pathlib import Path
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils import journal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.workflow import JOB, read_plan, workflow
-from ansible_collections.atlasdb.timelock.plugins.module_utils.run_holder import holder_gone
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.workflow import JOB, read_plan, workflow
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run import journal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.holder import holder_gone
 
 from awx_here import extra_variables
 from fleet import Fleet, Run, fleet, lab, wait_for

@@ -18,7 +18,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import
     timestamp_restore,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import stamp_now
-from ansible_collections.atlasdb.timelock.plugins.module_utils.run_holder import holder_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.holder import holder_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import key_of
 
 from module_calls import ansible, call

@@ -18,7 +18,7 @@ from pathlib import Path
 from string import Template
 from urllib.parse import urlsplit
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.run_holder import holder_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.holder import holder_of
 
 from fleet import Fleet, fleet, lab
 from lab import by_hand

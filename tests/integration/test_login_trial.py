@@ -10,8 +10,8 @@ import subprocess
 from subprocess import PIPE
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.login_trial import try_login
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.postgres_client import Login
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.postgres.client import Login
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.postgres.login_trial import try_login
 
 from fleet import wait_for
 from lab import ports

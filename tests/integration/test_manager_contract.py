@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service_managers import MANAGERS
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.by_name import MANAGERS
 
 from node_parts import docker_setups, setups
 from node_parts.booted import Node, booted

@@ -20,7 +20,7 @@ import threading
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils import journal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run import journal
 
 from fleet import ACTIVE, CASSANDRA, INVALIDATED, STEPS, STORES, Fleet, Run, fleet, lab
 from lab import by_hand

@@ -10,8 +10,8 @@ import pprint
 import re
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.journal import EFFECTS
-from ansible_collections.atlasdb.timelock.plugins.module_utils.steps import STEPS as STEPS_OF_ALL_WAYS
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import STEPS as STEPS_OF_ALL_WAYS
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import EFFECTS
 
 import kills
 from fleet import (

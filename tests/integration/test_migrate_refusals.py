@@ -13,7 +13,7 @@ import shutil
 from pathlib import Path
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.status import MUST_NOT_BE
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import MUST_NOT_BE
 
 from fleet import EACH_STORE, but_questions, fleet, lab
 from lab import by_hand

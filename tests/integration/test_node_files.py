@@ -16,7 +16,7 @@ import struct
 from collections.abc import Callable, Iterator
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files import disk
 
 from node_parts.host import Host
 from node_parts.in_process import EFFECTS

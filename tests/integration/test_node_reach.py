@@ -14,9 +14,9 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import reach
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.as_service import Place
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.client_ssl import (
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.as_service import Place
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls import reach
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.client_ssl import (
     FAILS,
     MAY_FAIL,
     UNCHECKED,

@@ -14,7 +14,7 @@ from pathlib import Path
 
 import psycopg
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres_connection import PostgresConnection
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.connection import PostgresConnection
 from psycopg import pq
 
 from lab import ports

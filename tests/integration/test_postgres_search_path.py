@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 import psycopg
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres_search_path import schemas_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.search_path import schemas_of
 
 from fleet import wait_for
 from stores import opened, refused

@@ -15,12 +15,10 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import LARGEST_BOUND, MAX_LONG
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import (
-    postgres_connection,
-    postgres_punch,
-    postgres_table,
-)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import connection as postgres_connection
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import punch as postgres_punch
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import table as postgres_table
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import Punch, key_of, newest_of
 
 import documented_statements
@@ -883,7 +881,7 @@ def test_an_invalidation_that_is_read_back_as_anything_else_is_not_done(database
 
 
 def test_a_lock_cannot_be_taken_over_in_the_middle_of_an_effect(database, opened, short_lock_timeout, monkeypatch):
-    from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import postgres_table
+    from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import table as postgres_table
 
     slow, quick = opened(database.kvs), opened(database.kvs)
     slow.take_lock({**HOLDER, "run_id": "slow"}, "orders", None)

@@ -16,8 +16,8 @@ import tempfile
 from pathlib import Path
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.login_trial import try_login
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.postgres_client import Login
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.postgres.client import Login
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.postgres.login_trial import try_login
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
 

@@ -10,19 +10,19 @@ import re
 from pathlib import Path
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.cluster_sessions import sessions_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.identity import later_identity
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_info import describe_store
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import postgres
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.sessions import sessions_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import store as postgres
 
 from stores import opened, refused, withheld
 
 __all__ = ["opened"]
 
 BOUND = 1010001
-SOURCES = "".join(path.read_text() for path in sorted(Path(postgres.__file__).parent.glob("postgres*.py")))
+SOURCES = "".join(path.read_text() for path in sorted(Path(postgres.__file__).parent.glob("*.py")))
 WORDS = sorted(set(re.findall(r"\b(?:pg_[a-z_]+|[a-z_]+(?=\())", SOURCES)))
 SAID = {
     "pg_control_system", "pg_walfile_name", "pg_current_wal_lsn", "pg_current_wal_flush_lsn", "pg_stat_replication",

@@ -10,7 +10,7 @@ import json
 import shutil
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils import steps
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import table as steps
 
 import failed_starts
 from fleet import STORES, fleet, lab, wait_for

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.run_holder import holder_lives
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.holder import holder_lives
 
 from fleet import Fleet, fleet, lab, wait_for
 

@@ -12,7 +12,7 @@ import signal
 import socket
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils import steps
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import table as steps
 
 import failed_starts
 from fleet import fleet, lab

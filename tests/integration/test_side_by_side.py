@@ -13,7 +13,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.expected import in_words
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.expected import in_words
 
 from fleet import Fleet, Run, fleet, lab, wait_for
 

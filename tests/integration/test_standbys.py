@@ -18,11 +18,9 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import
     timestamp_invalidate,
     timestamp_restore,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import (
-    postgres,
-    postgres_connection,
-    postgres_table,
-)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import connection as postgres_connection
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import store as postgres
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import table as postgres_table
 
 from fleet import fleet, lab, wait_for
 from lab.postgres import Postgres

@@ -9,7 +9,7 @@ from contextlib import closing
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra_row import (
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import (
     BACKUP,
     INVALID,
     LIVE,

@@ -10,7 +10,7 @@ import time
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.fleet_plan import punch_look
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_info import describe_store
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import wall_clock_checks
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks import wall_clock_checks
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import (
     Course,
     Node,

@@ -12,7 +12,7 @@ import sys
 import threading
 from pathlib import Path
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.sockets import Sockets
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.sockets import Sockets
 
 from chaos.faults import OfAService
 from fleet import CASSANDRA, STORES, Fleet, wait_for

@@ -11,8 +11,8 @@ import multiprocessing
 from contextlib import closing, suppress
 from dataclasses import dataclass
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.reverse_checks import require_one_way
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import MIGRATE, REVERSE
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.checks.rollback import require_one_way
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store

@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.handover_check import (
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handover_check import (
     ARGUMENT_SPEC,
     handover_check,
 )

@@ -10,7 +10,7 @@ import ast
 import re
 from pathlib import Path
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.steps import steps_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import steps_of
 
 ROOT = Path(__file__).parents[2]
 MODEL = (ROOT / "docs/model/handover.pml").read_text(encoding="utf-8")

@@ -34,7 +34,7 @@ def offered(root: Path) -> dict:
         "callbacks": _names(plugins / "callback", "py"),
         "modules": {path.stem: _module(path, documents) for path in sorted((plugins / "modules").glob("*.py"))},
         "roles": {path.name: _role(path) for path in sorted((root / "roles").iterdir())},
-        "json": _document(plugins / "module_utils/planning/document.py"),
+        "json": _document(plugins / "module_utils/planning/outputs/document.py"),
     }
 
 

@@ -5,7 +5,7 @@
 """Java options of a running service that replace what its configuration says, or lead its connections elsewhere.
 
 Dropwizard puts the value of ``-Ddw.PATH`` in the place of what the file has at that path, or adds it
-(BaseConfigurationFactory.java). Only the options' names are known here: see node/java.py.
+(BaseConfigurationFactory.java). Only the options' names are known here: see node/processes/java.py.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from ..node.java import ELSEWHERE
+from ..node.processes.java import ELSEWHERE
 from .blocks import parse_pointer
 from .documents import Entry, Mapping, Scalar, resolved
 from .known_keys import INSTALL, VARIABLE, Objection

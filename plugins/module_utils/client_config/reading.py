@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass, field, replace
 
-from ..node.names import is_hold
+from ..node.files.names import is_hold
 from ..refusal import Refusal
 from ..timelock.servers import majority
 from .blocks import Block, find_install, find_runtime
@@ -18,7 +18,7 @@ from .java_options import as_run, objections_to_options
 from .known_keys import INSTALL, RUNTIME, objections
 from .logins import login_of
 from .namespaces import namespace_of
-from .service_way import ServiceWay, service_way
+from .service_route import ServiceWay, service_way
 from .store_address import store_address
 from .store_settings import Problem
 from .values import mapping_of, text_of, texts_of

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass, field
 
-from ..node.names import is_hold
+from ..node.files.names import is_hold
 from ..refusal import Refusal
 from ..timelock.servers import how_to_list, listed_as
 from .blocks import Block, find_install, find_runtime

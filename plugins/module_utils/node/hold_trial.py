@@ -9,11 +9,12 @@ from __future__ import annotations
 import time
 from typing import Any
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk, hold, offline
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.command import Command
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.online import Starting
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ..refusal import Refusal
+from . import offline
+from .commands.command import Command
+from .files import disk, hold
+from .node import Node
+from .online import Starting
 
 _POLL_SECONDS = 0.1
 # A start command that has succeeded may leave its process to appear a little later.

@@ -15,27 +15,21 @@ import shutil
 import stat
 import time
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import (
-    disk,
-    hold,
-    offline,
-    plain_file,
-    staging,
-    switching,
-)
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.as_service import Place
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.cause import Cause, short
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.config_in_use import named_instead
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.epoch import read_epoch
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.java import detours, java_options
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.launch import after_stop
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.names import Beside
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.own_files import look_at
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.probe import Look
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.reach import reach
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service import Service
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ..refusal import Refusal
+from . import offline, staging
+from .commands.as_service import Place
+from .commands.launch import after_stop
+from .failed_start.cause import Cause, short
+from .files import disk, hold, plain_file, switching
+from .files.config_in_use import named_instead
+from .files.epoch import read_epoch
+from .files.names import Beside
+from .files.own_files import look_at
+from .node import Node
+from .processes.java import detours, java_options
+from .processes.probe import Look
+from .service import Service
+from .tls.reach import reach
 
 
 def look(

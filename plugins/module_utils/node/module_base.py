@@ -11,10 +11,11 @@ from functools import partial
 from typing import NamedTuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.epoch import Run
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service_managers import MANAGERS
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+
+from ..refusal import Refusal
+from .files import disk
+from .files.epoch import Run
+from .managers.by_name import MANAGERS
 
 
 class Operation(NamedTuple):

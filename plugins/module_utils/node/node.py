@@ -10,14 +10,14 @@ import contextlib
 import os
 from dataclasses import dataclass
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.names import Beside
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.probe import Look, Probe
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import Processes
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service import Service
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service_managers import Manager, manager_of
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.sockets import Sockets
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ..refusal import Refusal
+from .files import disk
+from .files.names import Beside
+from .managers.by_name import Manager, manager_of
+from .processes.probe import Look, Probe
+from .processes.procfs import Processes
+from .processes.sockets import Sockets
+from .service import Service
 
 
 @dataclass(frozen=True)

@@ -12,14 +12,17 @@ import signal
 import time
 from collections.abc import Iterable
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.addresses import Endpoints
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import heritage, hold, launch, staging, switching
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.command import Command
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.epoch import Run
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.probe import Look
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import Process
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ..addresses import Endpoints
+from ..refusal import Refusal
+from . import staging
+from .commands import environment as heritage
+from .commands import launch
+from .commands.command import Command
+from .files import hold, switching
+from .files.epoch import Run
+from .node import Node
+from .processes.probe import Look
+from .processes.procfs import Process
 
 _FIRST_POLL_SECONDS = 0.02
 _LAST_POLL_SECONDS = 0.25

@@ -9,26 +9,20 @@ from __future__ import annotations
 import time
 from typing import NamedTuple
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import (
-    disk,
-    hold,
-    launch,
-    login,
-    offline,
-    staging,
-    switching,
-)
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.as_service import resolve_for
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.cause import Cause, short
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.command import Command, Outcome
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.epoch import Run
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.names import is_hold
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.offline import Restarts
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.probe import Look
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import Process, descendants
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.rewriting import SAME, UNDONE, Rewritten, Watch
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ..refusal import Refusal
+from . import offline, staging
+from .commands import launch, login
+from .commands.as_service import resolve_for
+from .commands.command import Command, Outcome
+from .failed_start.cause import Cause, short
+from .files import disk, hold, switching
+from .files.epoch import Run
+from .files.names import is_hold
+from .files.rewriting import SAME, UNDONE, Rewritten, Watch
+from .node import Node
+from .offline import Restarts
+from .processes.probe import Look
+from .processes.procfs import Process, descendants
 
 _FIRST_POLL_SECONDS = 0.02
 _LAST_POLL_SECONDS = 0.25

@@ -9,7 +9,7 @@ from __future__ import annotations
 import shlex
 from dataclasses import dataclass
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ..refusal import Refusal
 
 
 @dataclass(frozen=True)

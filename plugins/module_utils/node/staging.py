@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.epoch import Run
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.names import Beside
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.plain_file import require_plain
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ..refusal import Refusal
+from .files import disk
+from .files.epoch import Run
+from .files.names import Beside
+from .files.plain_file import require_plain
 
 _KEYS = ("source_sha256", "sha256", "epoch", "run_id", "mode", "uid", "gid", "with_runtime")
 _STAGE_AGAIN = "Stop whatever changes or removes the dot files in that folder. The next run stages the file anew."

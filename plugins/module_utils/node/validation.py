@@ -12,18 +12,19 @@ import re
 import shlex
 from typing import NamedTuple
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils import masking
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk, heritage, switching
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.as_service import Place
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.cause import excerpt
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.command import Command
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.file_view import FileView
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.launch import Launch
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.names import Beside
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.probe import Look
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.program import Setting
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from .. import masking
+from ..refusal import Refusal
+from .commands import environment as heritage
+from .commands.as_service import Place
+from .commands.command import Command
+from .commands.launch import Launch
+from .commands.program import Setting
+from .failed_start.cause import excerpt
+from .files import disk, switching
+from .files.file_view import FileView
+from .files.names import Beside
+from .node import Node
+from .processes.probe import Look
 
 _PLACEHOLDER = re.compile("%[sr%]")
 _NOT_FOR_A_SECOND_PROCESS = ("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS", "NOTIFY_SOCKET")

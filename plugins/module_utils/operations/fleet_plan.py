@@ -14,25 +14,25 @@ from functools import lru_cache
 
 from ..addresses import split
 from ..arguments import KVS, LOGIN, TIMELOCK
-from ..cluster_sessions import STORE, sessions_of
+from ..planning.checks.fence import old_login
+from ..planning.checks.timelock_checks import own_namespaces
 from ..planning.facts import MIGRATE, NEW_LIST, RENAME, REVERSE, ROLLING, WHOLE, Node
-from ..planning.fence import old_login
 from ..planning.fleet import plan_fleet
-from ..planning.session_way import Asked, followed
-from ..planning.spare_poolers import Fleet, SparePoolers
-from ..planning.timelock_checks import own_namespaces
+from ..planning.punches import punch_look
+from ..planning.sessions.route import Asked, followed
+from ..planning.sessions.spare_poolers import Fleet, SparePoolers
+from ..procedures.coordinator import STORE_AWAY
 from ..proofs import boot_id
 from ..refusal import Refusal
-from ..run_holder import holder_gone, is_young
+from ..route import taken
+from ..run.holder import holder_gone, is_young
+from ..stores.clients.pgbouncer import read_console
+from ..stores.clients.sessions import STORE, sessions_of
 from ..stores.interface import Store
 from ..stores.opening import open_store, trust_in
-from ..stores.pgbouncer import read_console
 from ..timelock.cluster import clocks_ahead, look, open_timelock
 from ..timelock.exchange import require_requests
-from ..way import taken
-from .coordinator import STORE_AWAY
 from .kvs_sessions_info import HOST_LOOKS, IGNORE_SESSIONS, KNOWN_CLIENTS
-from .punch_look import punch_look
 from .timestamp_info import describe_store
 
 _AGAINST = ("fence-unsupported", "fence-denied")

@@ -12,7 +12,7 @@ from ..arguments import KVS
 from ..identity import later_identity
 from ..proofs import Guard
 from ..refusal import Refusal
-from ..run_holder import holder_gone, holder_lives
+from ..run.holder import holder_gone, holder_lives
 from ..stores.interface import Record, Store
 from ..stores.lock import describe, must_take, next_epoch, noted, released_by, require_guard
 from ..stores.opening import open_store

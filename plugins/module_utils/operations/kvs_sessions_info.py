@@ -12,13 +12,13 @@ from functools import partial
 
 from ..addresses import AddressSet
 from ..arguments import KVS
-from ..client_config.service_way import DRIVERS_NAME
-from ..cluster_sessions import NODES, listed, sessions_of, strangers, with_spare_lists
+from ..client_config.service_route import DRIVERS_NAME
 from ..proofs import SERVICE_KIND, stamp_now
 from ..refusal import Refusal
-from ..session_words import AWAIT_THE_LOCK, advice, holders
+from ..stores.clients.messages import AWAIT_THE_LOCK, advice, holders
+from ..stores.clients.pgbouncer import read_console
+from ..stores.clients.sessions import NODES, listed, sessions_of, strangers, with_spare_lists
 from ..stores.opening import open_store
-from ..stores.pgbouncer import read_console
 from ..stores.session_names import words
 
 HOST_LOOKS = {"type": "list", "elements": "dict", "default": []}

@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..node.health import leads
 from ..node.info import look
 from ..node.module_base import Operation, node_arguments
 from ..node.node import Node
+from ..node.processes.health import leads
 
 ARGUMENT_SPEC = {
     **node_arguments(),

@@ -11,9 +11,9 @@ import time
 from ansible.module_utils.basic import AnsibleModule
 
 from ..addresses import Endpoints
-from ..node.epoch import MIGRATE, REHEARSE, RENAME, REPAIR, REVERSE, SERVER_LIST, obey, require_current
+from ..node.files.epoch import MIGRATE, REHEARSE, RENAME, REPAIR, REVERSE, SERVER_LIST, obey, require_current
+from ..node.files.lock import node_lock
 from ..node.hold_trial import try_hold
-from ..node.lock import node_lock
 from ..node.module_base import Operation, effect_arguments, run_of
 from ..node.node import Node
 from ..node.offline import PAUSE_IT, Restarts, go_offline, prove, recall, would_change

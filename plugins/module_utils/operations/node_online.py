@@ -10,14 +10,14 @@ import time
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..node import heritage
-from ..node.epoch import Run, obey, require_current
-from ..node.lock import node_lock
+from ..node.commands import environment as heritage
+from ..node.files.epoch import Run, obey, require_current
+from ..node.files.lock import node_lock
+from ..node.files.rewriting import SETTINGS
 from ..node.module_base import Operation, effect_arguments, run_of
 from ..node.node import Node
 from ..node.offline import PAUSE_IT, Restarts
 from ..node.online import Starting, prove_configured, put_back, require_handover, switch_in, wants_start
-from ..node.rewriting import SETTINGS
 
 ARGUMENT_SPEC = {
     **effect_arguments(),

@@ -11,9 +11,10 @@ import binascii
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..node import disk, hold, staging
-from ..node.epoch import Run, obey, require_current
-from ..node.lock import node_lock
+from ..node import staging
+from ..node.files import disk, hold
+from ..node.files.epoch import Run, obey, require_current
+from ..node.files.lock import node_lock
 from ..node.module_base import Operation, effect_arguments, run_of
 from ..node.node import Node
 from ..node.validation import NewFiles, validate

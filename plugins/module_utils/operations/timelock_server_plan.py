@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ..run_holder import holder_gone
+from ..run.holder import holder_gone
 from ..server.lock import WHAT
 from ..server.plan import plan
 from ..stores.lock import OperatorLocked, describe

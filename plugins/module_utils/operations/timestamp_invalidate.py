@@ -11,8 +11,8 @@ from contextlib import closing
 from ..arguments import KVS, PROOFS
 from ..bound import ACTIVE, INVALIDATED, StoreState, parse_number
 from ..identity import later_identity
+from ..planning.checks.numbers import witness_above
 from ..planning.facts import Record
-from ..planning.numbers import witness_above
 from ..refusal import Refusal
 from ..stores.bound_changes import (
     already_made,

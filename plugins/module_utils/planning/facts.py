@@ -11,7 +11,7 @@ from functools import cached_property
 from typing import Any, Callable, Mapping
 
 from ..bound import ACTIVE, INVALIDATED
-from ..node import switching
+from ..node.files import switching
 from ..refusal import Refusal
 from ..timelock.servers import in_common, places
 

@@ -9,16 +9,17 @@ from __future__ import annotations
 from ..identity import bound_of
 from ..printable import printable
 from ..refusal import Refusal
-from . import fence, inventory, kept_plan, rehearsal
-from .dependents import dependents, depends, unseen, words
+from .checks import fence, inventory, kept_plan
+from .checks.dependents import dependents, depends, unseen, words
+from .checks.shared_files import sharing
 from .facts import MIGRATE, REFUSED, RENAME, Node, Request, Service, Timelock, config_of
 from .next_command import next_command
-from .rename import wrong_request
-from .reverse import without_timelock
+from .outputs.status import note_lines
+from .procedures import rehearsal
+from .procedures.rename import wrong_request
+from .procedures.rollback import without_timelock
 from .service import plan_service
-from .session_visibility import clients_of, other_clients, overlooked, unidentified
-from .shared_files import sharing
-from .status import note_lines
+from .sessions.visibility import clients_of, other_clients, overlooked, unidentified
 
 
 def alike(diffs: dict) -> list:

@@ -14,6 +14,8 @@ from typing import Any, NamedTuple
 from ..bound import ACTIVE, LARGEST_BOUND
 from ..printable import limit_to
 from ..refusal import Refusal
+from .checks.manual_migration import repair_of
+from .checks.node_checks import DOWN
 from .facts import (
     EMBEDDED_MODES,
     HELD,
@@ -27,8 +29,6 @@ from .facts import (
     WHOLE,
     Service,
 )
-from .manual_migration import repair_of
-from .node_checks import DOWN
 from .service import plan_service
 
 NUMBER = "NUMBER"

@@ -9,26 +9,16 @@ from __future__ import annotations
 from typing import Callable, Iterable, NamedTuple
 
 from ..refusal import Refusal
-from . import (
-    first_start,
-    migrate,
-    new_service,
-    node_checks,
-    other_sessions,
-    rehearsal,
-    rename,
-    reverse,
-    server_list,
-    session_visibility,
-    store_checks,
-    timelock_checks,
-    wall_clock_checks,
-)
-from .configuration_checks import is_on_another_timelock, lists_of_servers
+from .checks import first_start, node_checks, store_checks, timelock_checks, wall_clock_checks
+from .checks.configuration_checks import is_on_another_timelock, lists_of_servers
+from .checks.manual_migration import repair_of, repairing
+from .checks.timestamp_source_checks import drifted, rewritten_at_start
 from .facts import HELD, MIGRATE, MOVES, NEW, NEW_LIST, REFUSED, REHEARSE, RENAME, REVERSE, Course, Request, Service
-from .manual_migration import repair_of, repairing
 from .node_state import NodeState
-from .timestamp_source_checks import drifted, rewritten_at_start
+from .procedures import migrate, new_service, rehearsal, rename, server_list
+from .procedures import rollback as reverse
+from .sessions import others as other_sessions
+from .sessions import visibility as session_visibility
 
 _UNSOUND = ("bound-", "store-reactivated", "config-mixed-active", "timelock-behind", "kvs-identity")
 """The prefixes of the codes that indicate a problem with the store."""

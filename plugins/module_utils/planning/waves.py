@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import os
 
+from .checks.shared_files import apart
 from .facts import MOVES
-from .shared_files import apart
 
 NO_HOST = "all:!all"
 

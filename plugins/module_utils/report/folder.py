@@ -12,7 +12,7 @@ import os
 from collections.abc import Iterator
 
 from .. import sizes
-from ..planning.document import FORMAT, REPORT
+from ..planning.outputs.document import FORMAT, REPORT
 
 _BEGINNING = 1 << 20
 """Within so many bytes a journal names its run, and a report its format. No more is read of any other file."""

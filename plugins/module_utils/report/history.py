@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from datetime import datetime, timedelta
 
-from .. import journal
+from ..run import journal
 
 BOUND = "bound"
 BACKUP = "backup"

@@ -9,10 +9,10 @@ from __future__ import annotations
 import time
 from datetime import datetime
 
-from .. import journal
-from ..planning.verdict import FAILED, Terminal, verdict
-from ..run_holder import YOUNG_SECONDS, holder_gone
-from ..steps import PUT_BACK
+from ..planning.outputs.verdict import FAILED, Terminal, verdict
+from ..procedures.table import PUT_BACK
+from ..run import journal
+from ..run.holder import YOUNG_SECONDS, holder_gone
 from .outcome import ended, left_down
 
 _SETTINGS = ("playbook", "server_version", "validate_certs")

@@ -12,9 +12,9 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import NamedTuple
 
-from .. import journal
+from ..procedures.table import PUT_BACK, STARTS, STOPS, steps_of, way_of
 from ..proofs import SERVING
-from ..steps import PUT_BACK, STARTS, STOPS, steps_of, way_of
+from ..run import journal
 from . import folder
 
 DONE = (journal.CHANGED, journal.UNCHANGED)

@@ -8,12 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from .. import journal
 from ..bound import ACTIVE
 from ..planning.facts import REHEARSED, REVERSED
-from ..planning.verdict import FAILED, LISTED, MIGRATED, RENAMED
+from ..planning.outputs.verdict import FAILED, LISTED, MIGRATED, RENAMED
+from ..procedures.table import PUT_BACK
 from ..proofs import SERVING
-from ..steps import PUT_BACK
+from ..run import journal
 from .outage import DONE, Part, began_earlier, between, earlier_parts, outage_of, part_in, proofs_of
 
 _OUTCOMES = {

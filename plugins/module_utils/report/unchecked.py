@@ -6,10 +6,10 @@
 
 from __future__ import annotations
 
-from ..cluster_sessions import HOSTS, NODES
-from ..planning.reach_checks import NOT_CHECKED
-from ..planning.verdict import DONE, FAILED, MIGRATED
-from ..steps import steps_of, title, way_of
+from ..planning.checks.reach_checks import NOT_CHECKED
+from ..planning.outputs.verdict import DONE, FAILED, MIGRATED
+from ..procedures.table import steps_of, title, way_of
+from ..stores.clients.sessions import HOSTS, NODES
 from ..stores.opening import NONE, OFF, UNNAMED
 
 UNPROVABLE = (

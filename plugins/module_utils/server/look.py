@@ -10,7 +10,7 @@ import os
 import re
 import socket
 
-from ..node.program import ask
+from ..node.commands.program import ask
 from . import lock
 from . import record as kept
 from .admin_port import admin_port

@@ -8,18 +8,14 @@ from __future__ import annotations
 
 import re
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.inventory import unusable_host_names
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.server.admin_port import LOOPBACK
-from ansible_collections.atlasdb.timelock.plugins.module_utils.server.configuration import configuration
-from ansible_collections.atlasdb.timelock.plugins.module_utils.server.founding import founding
-from ansible_collections.atlasdb.timelock.plugins.module_utils.server.record import SERVING
-from ansible_collections.atlasdb.timelock.plugins.module_utils.server.versions import (
-    change,
-    require_trusted,
-    server_version,
-)
-from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.servers import majority
+from ..planning.checks.inventory import unusable_host_names
+from ..refusal import Refusal
+from ..timelock.servers import majority
+from .admin_port import LOOPBACK
+from .configuration import configuration
+from .founding import founding
+from .record import SERVING
+from .versions import change, require_trusted, server_version
 
 _NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.:@+-]*")
 _FOLDER = re.compile(r"/[A-Za-z0-9_.@+,=~/-]*")

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from ..refusal import Refusal
 from .interface import Store
-from .postgres import PostgresStore
-from .postgres_parameters import sslmode_of
+from .postgres.parameters import sslmode_of
+from .postgres.store import PostgresStore
 
 
 def open_store(kvs: dict) -> Store:
@@ -21,7 +21,7 @@ def open_store(kvs: dict) -> Store:
         return PostgresStore(kvs)
     if kvs["type"] == "cassandra":
         # The driver takes a third of a second to import, which a fleet on PostgreSQL need not wait for.
-        from .cassandra import CassandraStore
+        from .cassandra.store import CassandraStore
 
         return CassandraStore(kvs)
     raise Refusal("config-store-unsupported", f"The store type {kvs['type']} is not supported.")

@@ -16,7 +16,7 @@ from functools import partial
 
 from ..bound import LARGEST_BOUND
 from ..refusal import Refusal
-from ..way import explained
+from ..route import explained
 from . import transport
 from .namespace import require_namespace
 from .remedies import SLOW, code_of, is_late, remedy_of

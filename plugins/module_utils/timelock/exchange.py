@@ -20,7 +20,7 @@ from http.client import HTTPException
 from typing import Any
 
 from ..refusal import Refusal
-from ..way import taken
+from ..route import taken
 from .servers import Server
 
 try:

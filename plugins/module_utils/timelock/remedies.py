@@ -12,7 +12,7 @@ import ssl
 from collections import Counter
 
 from ..refusal import CODES
-from ..tls import NO_AUTHORITY
+from ..tls.context import NO_AUTHORITY
 from . import transport
 from .transport import Answer
 

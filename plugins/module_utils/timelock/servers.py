@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from urllib.parse import urlsplit
 
 from ..refusal import Refusal
-from ..way import taken
+from ..route import taken
 
 _FORM = "https://HOST:PORT or https://HOST:PORT/CONTEXT"
 _LABEL = "[a-z0-9_-]{1,63}"

@@ -20,7 +20,7 @@ from typing import Any
 
 from ..bound import MAX_LONG
 from ..refusal import Refusal
-from ..tls import client_context
+from ..tls.context import client_context
 from .exchange import Reply, exchange, require_requests
 from .servers import Server, parse_server
 

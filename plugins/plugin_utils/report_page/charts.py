@@ -10,8 +10,8 @@ import math
 from datetime import datetime
 from xml.etree import ElementTree
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.report.history import BACKUP, BOUND, FRESH
-from ansible_collections.atlasdb.timelock.plugins.module_utils.steps import STOPS
+from ...module_utils.procedures.table import STOPS
+from ...module_utils.report.history import BACKUP, BOUND, FRESH
 
 try:
     import pygal

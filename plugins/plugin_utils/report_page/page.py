@@ -9,17 +9,18 @@ from __future__ import annotations
 from datetime import datetime
 from pathlib import Path
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils import steps
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import verdict
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.expected import in_words, seconds_of
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import alike
-from ansible_collections.atlasdb.timelock.plugins.module_utils.report.history import BACKUP, BOUND, FRESH
-from ansible_collections.atlasdb.timelock.plugins.module_utils.report.outage import Part
-from ansible_collections.atlasdb.timelock.plugins.module_utils.report.unchecked import UNPROVABLE
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.report_page import words
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.report_page.charts import charts
 from jinja2 import Environment, FileSystemLoader, StrictUndefined
 from markupsafe import Markup
+
+from ...module_utils.planning.fleet import alike
+from ...module_utils.planning.outputs import verdict
+from ...module_utils.planning.outputs.expected import in_words, seconds_of
+from ...module_utils.procedures import table as steps
+from ...module_utils.report.history import BACKUP, BOUND, FRESH
+from ...module_utils.report.outage import Part
+from ...module_utils.report.unchecked import UNPROVABLE
+from . import words
+from .charts import charts
 
 _NUMBERS = {BOUND: "bound in the store", BACKUP: "bound kept at the invalidation", FRESH: "fresh from TimeLock"}
 _REVERSE = "reverse.yml"

@@ -6,18 +6,12 @@
 
 from __future__ import annotations
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils import journal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.cluster_sessions import HOSTS, NODES, STORE
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import verdict
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import (
-    ACCEPTED,
-    NEW_LIST,
-    REHEARSE,
-    RENAME,
-    REVERSE,
-)
-from ansible_collections.atlasdb.timelock.plugins.module_utils.report.history import BOUND, FRESH
-from ansible_collections.atlasdb.timelock.plugins.module_utils.steps import BACK, PUT_BACK
+from ...module_utils.planning.facts import ACCEPTED, NEW_LIST, REHEARSE, RENAME, REVERSE
+from ...module_utils.planning.outputs import verdict
+from ...module_utils.procedures.table import BACK, PUT_BACK
+from ...module_utils.report.history import BOUND, FRESH
+from ...module_utils.run import journal
+from ...module_utils.stores.clients.sessions import HOSTS, NODES, STORE
 
 _SESSIONS = {
     STORE: "the database's own list of its sessions",

@@ -72,7 +72,7 @@ timelock_settings: >-
     'margin': timelock_reverse_margin | string,
   } }}
 
-# The service during its steps. Only these read other nodes' results: see module_utils/operations/step_arguments.py.
+# The service during its steps. Only these read other nodes' results: see module_utils/procedures/arguments.py.
 timelock_known: "{{ timelock_settings | atlasdb.timelock.known_so_far(hostvars) }}"
 timelock_results: "{{ timelock_settings | atlasdb.timelock.node_results(hostvars) }}"
 timelock_namespace: "{{ timelock_known.namespace }}"

@@ -18,7 +18,8 @@ from typing import BinaryIO
 
 from ansible.module_utils import _internal
 from ansible.module_utils.testing import patch_module_args
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk, offline, online
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node import offline, online
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files import disk
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers import systemd
 
 MODULES = "ansible_collections.atlasdb.timelock.plugins.modules"

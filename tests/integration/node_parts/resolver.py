@@ -17,7 +17,7 @@ import sys
 import threading
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.addresses import addresses_of
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.as_service import Place, run_in
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.as_service import Place, run_in
 
 QUESTION = b"\x06by-dns\x04shop\x07example\x00\x00\x01\x00\x01"
 ANSWER = b"\xc0\x0c\x00\x01\x00\x01\x00\x00\x00\x3c\x00\x04" + socket.inet_aton("192.0.2.53")

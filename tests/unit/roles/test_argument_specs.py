@@ -13,7 +13,7 @@ import yaml
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar, trust_as_template
 from ansible_collections.atlasdb.timelock.plugins.doc_fragments.node import ModuleDocFragment
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service_managers import MANAGERS
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.by_name import MANAGERS
 
 ROLES = Path(__file__).parents[3] / "roles"
 

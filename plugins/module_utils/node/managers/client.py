@@ -9,8 +9,8 @@ from __future__ import annotations
 import os
 import pwd
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import program
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ...refusal import Refusal
+from ..commands import program
 
 _TIMEOUT_SECONDS = 30
 _LOG_SECONDS = 10

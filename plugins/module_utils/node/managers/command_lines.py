@@ -12,10 +12,10 @@ import re
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.client import Client
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import Processes
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ...refusal import Refusal
+from ..files import disk
+from ..processes.procfs import Processes
+from .client import Client
 
 RUNS, FOLLOWS, ENDS = "runs", "follows", "ends"
 _ACTIONS = {

@@ -12,19 +12,14 @@ import re
 from dataclasses import replace
 from typing import Any
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers import command_lines, engine
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.client import Client
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.command_lines import Named
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.interface import (
-    LOGGED,
-    Manager,
-    Slip,
-    State,
-)
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.systemd import Systemd, unit_of
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import Processes
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service import Service
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ...refusal import Refusal
+from ..processes.procfs import Processes
+from ..service import Service
+from . import command_lines, engine
+from .client import Client
+from .command_lines import Named
+from .interface import LOGGED, Manager, Slip, State
+from .systemd import Systemd, unit_of
 
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]*")
 _ID = re.compile(r"[0-9a-f]{12,64}")

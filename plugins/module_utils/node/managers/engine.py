@@ -12,11 +12,11 @@ import re
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.client import Client
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.command_lines import Named
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.interface import Slip, State
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import Processes
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ...refusal import Refusal
+from ..processes.procfs import Processes
+from .client import Client
+from .command_lines import Named
+from .interface import Slip, State
 
 _UP = ("running", "paused", "stopping")
 _OF_COMPOSE = "label=com.docker.compose.project"

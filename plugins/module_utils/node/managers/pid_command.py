@@ -9,10 +9,10 @@ from __future__ import annotations
 import os
 import re
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.interface import Manager, Slip, State
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.pid_files import state_of
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import Processes
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service import Service
+from ..processes.procfs import Processes
+from ..service import Service
+from .interface import Manager, Slip, State
+from .pid_files import state_of
 
 _QUOTED = re.compile(r"""'[^']*'|"(?:[^"\\]|\\.)*"|\\.""", re.DOTALL)
 _OF_A_SHELL = re.compile(r"(&&?|\|\|?|<)|\w+(;)|[0-9&]?(>)(?!=)\S*|(\$\(|`)\S*")

@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import os
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.interface import State
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import Process, Processes
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ...refusal import Refusal
+from ..processes.procfs import Process, Processes
+from .interface import State
 
 # A process always starts before its pid file is written. This margin only covers the clocks' resolution.
 _GRAIN_SECONDS = 2

@@ -9,11 +9,11 @@ from __future__ import annotations
 import glob
 import os
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.interface import Manager, State
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.pid_files import state_of
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import Processes
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service import Service
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ...refusal import Refusal
+from ..processes.procfs import Processes
+from ..service import Service
+from .interface import Manager, State
+from .pid_files import state_of
 
 SCRIPTS = "/etc/init.d"
 PID_FILES = "/var/run"

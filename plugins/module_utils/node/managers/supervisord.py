@@ -9,17 +9,12 @@ from __future__ import annotations
 import os
 import re
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers import command_lines, engine
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.client import Client
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.interface import (
-    LOGGED,
-    Manager,
-    Slip,
-    State,
-)
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import Processes
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service import Service
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ...refusal import Refusal
+from ..processes.procfs import Processes
+from ..service import Service
+from . import command_lines, engine
+from .client import Client
+from .interface import LOGGED, Manager, Slip, State
 
 # "all" and "GROUP:" stand for other programs too.
 _PROGRAM = re.compile(r"(?!all$|-)([^\s:*]+:)?[^\s:*]+")

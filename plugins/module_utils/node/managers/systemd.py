@@ -13,19 +13,15 @@ import shlex
 from dataclasses import replace
 from typing import Any
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import disk, login
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers import command_lines, engine
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.client import Client
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.command_lines import Named
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.interface import (
-    LOGGED,
-    Manager,
-    Slip,
-    State,
-)
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import Processes
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service import Service
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ...refusal import Refusal
+from ..commands import login
+from ..files import disk
+from ..processes.procfs import Processes
+from ..service import Service
+from . import command_lines, engine
+from .client import Client
+from .command_lines import Named
+from .interface import LOGGED, Manager, Slip, State
 
 UNIT_FOLDER = "/etc/systemd/system"
 _DROP_IN = "atlasdb-timelock-hold.conf"

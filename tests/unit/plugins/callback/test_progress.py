@@ -11,7 +11,7 @@ from unittest import mock
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.callback import progress
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.progress import Task
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.progress import Task
 from ansible_collections.atlasdb.timelock.tests.unit.hostile import NAMES
 from hypothesis import given
 

@@ -12,7 +12,8 @@ from pathlib import Path
 import pytest
 import yaml
 from ansible.errors import AnsibleError
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils import node_action, operation_action, supported_core
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils import supported_core
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions import node_action, operation_action
 
 
 @pytest.mark.parametrize("base", [node_action, operation_action])

@@ -7,13 +7,13 @@
 from __future__ import annotations
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.node_facts import describe
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import (
     TimelockBlock,
     tls_problems,
     to_timelock,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node_look import describe
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
 TRUST = {"trust_store_path": "/trust.jks"}

@@ -11,17 +11,18 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import hold, offline, online
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.epoch import Run
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node import offline, online
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files import hold
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.epoch import Run
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.names import Beside
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.pid_command import PidCommand
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.names import Beside
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.probe import Probe
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import Processes
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.probe import Probe
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.procfs import Processes
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.sockets import Sockets
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service import Service
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.sockets import Sockets
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.test_processes import proc
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.processes.test_procfs import proc
 
 # Above every number that Linux gives a process.
 OWN, OTHER, WRAPPER = 5_000_001, 5_000_002, 5_000_003

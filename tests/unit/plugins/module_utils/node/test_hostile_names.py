@@ -11,14 +11,16 @@ from types import SimpleNamespace
 
 import pytest
 import yaml
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import hold, info, program
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.epoch import Run
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands import program
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.program import Answer
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files import hold
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.epoch import Run
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.names import Beside
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers import systemd
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.names import Beside
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.by_name import MANAGERS
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.program import Answer
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service import Service
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service_managers import MANAGERS
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from hypothesis import example, given
 from hypothesis import strategies as st

@@ -10,7 +10,7 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import fleet_plan
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.status import fleet_status
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import Store
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 

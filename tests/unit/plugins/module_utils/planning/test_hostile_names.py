@@ -10,10 +10,10 @@ import copy
 import json
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.document import PLAN, STATUS, document
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.status import fleet_status
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.verdict import verdict
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.document import PLAN, STATUS, document
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.verdict import verdict
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.waves import waves
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import CODES, Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.hostile import NAMES, TEXTS

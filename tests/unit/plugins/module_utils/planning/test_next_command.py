@@ -11,7 +11,7 @@ import shlex
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import MOVES
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.status import status_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import status_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 

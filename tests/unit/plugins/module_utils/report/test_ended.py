@@ -6,9 +6,9 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.journal import append
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.handover_report import file_of, report_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.report.handover_report import file_of, report_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.outcome import ended
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import append
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.report import runs
 
 

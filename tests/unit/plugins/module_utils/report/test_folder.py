@@ -12,11 +12,11 @@ import os
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.filter.calls import call_refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils import sizes
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.handover_report import earlier_reports
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.document import FORMAT
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.workflow import read_plan
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.document import FORMAT
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.workflow import read_plan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils import run_reports
+from ansible_collections.atlasdb.timelock.plugins.module_utils.report.handover_report import earlier_reports
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import run_reports
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.report import runs
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.report.test_killed import killed_in
 

@@ -12,9 +12,9 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.journal import with_plan
-from ansible_collections.atlasdb.timelock.plugins.module_utils.run_holder import holder_of
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.run_reports import write_of_killed
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.holder import holder_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import with_plan
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.run_reports import write_of_killed
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.report import runs
 
 SETTINGS = {"playbook": "migrate.yml", "server_version": "0.905.0", "validate_certs": True}

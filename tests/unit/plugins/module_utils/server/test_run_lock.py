@@ -17,7 +17,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timelo
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timelock_server_plan import (
     timelock_server_plan,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.run_holder import holder_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.holder import holder_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server import lock
 
 ALICE = {"user": "alice", "host": "ops-1", "pid": 7, "since": "2026-11-22T17:03:55Z"}

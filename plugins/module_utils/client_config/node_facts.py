@@ -1,0 +1,291 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Turns the files and probes of a node into input for the plan."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import shlex
+from dataclasses import asdict
+
+from ..node.files.switching import SWITCHED
+from ..refusal import CODES, Refusal
+from .blocks import runtime_block_text
+from .documents import parse
+from .logins import NewLogin
+from .reading import LEADER, TIMELOCK, ClientConfig, read_config
+from .renaming import to_namespace
+from .reversal import Former, to_embedded
+from .server_list import to_servers
+from .store_settings import Problem
+from .templated import templated, without_comments
+from .transform import SSL_OPTIONS, TimelockBlock, Transformed, diff, tls_problems, to_timelock
+
+
+def text_of(content_b64: str | None, name: str = "The file") -> str | None:
+    """The text of a file as a node module returns it; ``name`` is what a message calls it. Raises Refusal
+    ``config-invalid`` where it is not UTF-8."""
+    if content_b64 is None:
+        return None
+    content = base64.b64decode(content_b64)
+    try:
+        return content.decode("utf-8")
+    except UnicodeDecodeError as error:
+        line = content.count(b"\n", 0, error.start) + 1
+        do = "Save it as UTF-8, as AtlasDB reads it."
+        raise Refusal("config-invalid", f"{name} is not UTF-8 text: see line {line}.", do) from None
+
+
+class NodeConfig:
+    """A node's client configuration, from a result of ``node_info``. For a held node it is the kept file."""
+
+    def __init__(self, probe: dict, options: dict, rendered: str | None = None):
+        """``options``: config_root, runtime_config_root, kvs_overrides, harmless_keys, atlasdb_version; timelock and
+        new_login (or None).
+
+        ``rendered``: what the fleet's own template gives for the install configuration with TimeLock, if it has one.
+        """
+        files = probe["files"]
+        self.held = bool(probe["hold"])
+        self._options = options
+        self._rendered = rendered
+        self._refuse_unreadable(files)
+        self._names = files["install"]["path"], (files["runtime"] or {}).get("path", "")
+        content = probe["kept_content_b64"] if self.held else files["install"]["content_b64"]
+        self.install = text_of(content, self._names[0])
+        self.runtime = text_of((files["runtime"] or {}).get("content_b64"), self._names[1])
+        former = probe.get("embedded")
+        install = text_of(former["install_b64"]) if former else None
+        self.former = Former(install, text_of(former["runtime_b64"])) if install is not None else None
+        own = probe["hold"]["sha256"] if self.held else files["install"].get("sha256")
+        switched = probe.get("switched") or {}
+        self._as_switched = switched.get("how") == SWITCHED and switched["sha256"] == own
+        self._java_options = probe["java_options"]
+        self.version = options["atlasdb_version"] or (probe["atlasdb_version"] or {}).get("version") or ""
+
+    @staticmethod
+    def _refuse_unreadable(files: dict) -> None:
+        for which, variable in (("install", "atlasdb_config_path"), ("runtime", "atlasdb_runtime_config_path")):
+            found = files[which]
+            if found is None:
+                continue
+            if found.get("refusal"):
+                raise Refusal(**found["refusal"])
+            if not found["exists"] or found["content_b64"] is None:
+                why = found.get("error") or f"{found['path']} does not exist, or cannot be read."
+                do = f"Correct {variable}. If it is right, let Ansible read the file: set ansible_become."
+                raise Refusal("config-missing", why, do)
+            if found["is_symlink"] or found["is_mount"]:
+                what = "a symbolic link" if found["is_symlink"] else "a mount point"
+                raise Refusal("hold-impossible", f"{found['path']} is {what}.")
+            if not found["writable"]["ok"]:
+                writable = found["writable"]
+                raise Refusal("config-not-writable", f"{found['path']}: {writable['detail']}.", writable.get("do"))
+
+    def read(self, planned: Transformed | None = None) -> ClientConfig:
+        """The parsed configuration: the current one, or the ``planned`` one if given."""
+        return read_config(
+            planned.install_text if planned else self.install,
+            planned.runtime_text if planned else self.runtime,
+            version=self.version or None,
+            java_options=self._java_options,
+            names=self._names,
+            **self._where(),
+            **self._word_of_operator(),
+        )
+
+    def _where(self) -> dict:
+        return {"root": self._options["config_root"], "runtime_root": self._options["runtime_config_root"]}
+
+    def _word_of_operator(self) -> dict:
+        """The operator's settings for the store, which supplement the files."""
+        return {
+            "overrides": self._options["kvs_overrides"] or {},
+            "harmless_keys": self._options.get("harmless_keys") or (),
+        }
+
+    def digest(self) -> str:
+        """A hexadecimal hash of the files' content and of the rendered template, if any."""
+        texts = (self.install, self.runtime, *([self._rendered] if self._rendered is not None else []))
+        return hashlib.sha256(repr(texts).encode("utf-8")).hexdigest()
+
+    def own_digest(self, planned: Transformed | None) -> str:
+        """The same, and of what is ``planned``, without the runtime file's other blocks, which may be another's.
+
+        The comments of a template do not count either.
+        """
+        files = [(self.install, self.runtime), *([(planned.install_text, planned.runtime_text)] if planned else [])]
+        root = self._options["runtime_config_root"]
+        texts = [(install, runtime_block_text(runtime, root)) for install, runtime in files]
+        rendered = self._rendered
+        if planned and planned.install_text == rendered:
+            rendered = without_comments(planned.install_text)
+            texts[-1] = (rendered, texts[-1][1])
+        return hashlib.sha256(repr((texts, rendered)).encode("utf-8")).hexdigest()
+
+    def transformed(self, embedded: bool = False, namespace: str | None = None, new_list: bool = False) -> Transformed:
+        """The configuration rewritten for TimeLock, for ``embedded`` timestamps, or for another ``namespace``.
+
+        With ``new_list`` only the list of servers changes.
+        """
+        said = {**self._word_of_operator(), "names": self._names}
+        if new_list:
+            servers = self._options["timelock"]["servers"]
+            about = {"version": self.version, "java_options": self._java_options, **self._where(), **said}
+            return to_servers(self.install, self.runtime, servers, **about)
+        if namespace:
+            return to_namespace(self.install, self.runtime, namespace, version=self.version, **self._where(), **said)
+        if embedded:
+            return to_embedded(self.install, self.runtime, self.former, names=self._names, **self._about())
+        return self._for_timelock(self.install, self.runtime)
+
+    @property
+    def can_be_made_anew(self) -> bool:
+        """Whether the file is one that a run made for TimeLock, and its source is kept."""
+        return self._as_switched and self.former is not None
+
+    def anew(self) -> Transformed:
+        """The files for TimeLock, made once more from those that the node had before, as the options say now.
+
+        The runtime file is not taken from before, since others may have written into it.
+        """
+        about = {**self._about(), "login": None}
+        runtime = to_embedded(self.install, self.runtime, self.former, names=self._names, **about).runtime_text
+        new = self._for_timelock(self.former.install, runtime)
+        files = (("install", self.install, new.install_text), ("runtime", self.runtime, new.runtime_text))
+        changed = [(name, before, after) for name, before, after in files if before != after]
+        words = "".join(diff(name, parse(before), parse(after)) for name, before, after in changed)
+        return Transformed(new.install_text, new.runtime_text, [name for name, *_texts in changed], words, new.summary)
+
+    def _about(self) -> dict:
+        timelock = self._options["timelock"]
+        ssl = {option: timelock["ssl"][key] for option, key in SSL_OPTIONS.items() if timelock["ssl"].get(key)}
+        return {
+            "version": self.version,
+            "timelock": TimelockBlock(timelock["servers"], ssl),
+            "login": NewLogin.of(self._options.get("new_login")),
+            "overrides": self._word_of_operator()["overrides"],
+            **self._where(),
+        }
+
+    def _for_timelock(self, install: str, runtime: str | None) -> Transformed:
+        if self._rendered is None:
+            return to_timelock(install, runtime, names=self._names, **self._about())
+        before = self.read(Transformed(install, runtime, [], "", []))
+        harmless = self._word_of_operator()["harmless_keys"]
+        return templated(before, install, self._rendered, runtime, harmless_keys=harmless, **self._about())
+
+
+def _unreadable(paths: list, uid: int) -> dict:
+    return {
+        "code": "config-tls-missing",
+        "found": f"{', '.join(paths)} cannot be read by the service, which runs as the user {uid}.",
+        "do": f"Let that user read it, and enter each folder above it: namei -l {shlex.quote(paths[0])} shows them.",
+    }
+
+
+_CONTENT = ("files", "kept_content_b64", "embedded")
+"""The keys of a node module's result that hold the files' text, which no plan needs."""
+
+
+def describe(probe: dict, options: dict, rendered: str | None = None) -> dict:
+    """The result of client_config_info.
+
+    That is ``config``, ``digest``, ``kvs``, ``problems``, ``planned``, ``anew``, ``probe`` and ``content``.
+
+    ``rendered`` as in NodeConfig.
+    """
+    look = {
+        "config": None,
+        "digest": None,
+        "kvs": None,
+        "problems": [],
+        "anew": None,
+        "planned": {"diff": "", "changed": False, "files": []},
+        "probe": {key: value for key, value in probe.items() if key not in (*_CONTENT, "invocation")},
+        "content": {key: value for key, value in probe.items() if key in _CONTENT},
+    }
+    try:
+        node = NodeConfig(probe, options, rendered)
+        look["digest"] = node.digest()
+        config = node.read()
+        look["kvs"] = config.kvs
+        look["config"] = {
+            "mode": "held" if node.held else config.mode,
+            "namespace": config.namespace,
+            "namespace_explicit": config.namespace_explicit,
+            "login": config.login,
+            "way": config.way and config.way._asdict(),
+            "timelock": config.timelock and asdict(config.timelock),
+            "shared": config.shared(),
+            "version": node.version,
+            "from_template": rendered is not None,
+            "former": node.former is not None,
+            "quorum": config.quorum,
+            "local_server": config.local_server,
+            "punch_interval": config.punch_interval,
+            "runtime_root": config.runtime_root,
+            "harmless_keys": config.harmless_keys,
+            "remarks": config.remarks,
+        }
+        look["problems"] += [_problem(problem, probe["files"]["install"]["path"]) for problem in config.problems]
+        if config.mode != TIMELOCK:
+            look["problems"] += _of_tls_files(probe)
+        reverse, namespace = bool(options.get("reverse")), options.get("rename_to")
+        leaving = reverse or bool(namespace)
+        to_move = leaving == (config.mode == TIMELOCK)
+        if probe["why_not_startable"] and to_move:
+            look["problems"].append({"code": "probe-blind", **probe["why_not_startable"]})
+        if options["timelock"] and to_move and not leaving:
+            path = probe["files"]["install"]["path"]
+            look["problems"] += [_problem(problem, path) for problem in tls_problems(options["timelock"]["ssl"])]
+        planned = None
+        if options["timelock"] and not config.problems and to_move:
+            planned = node.transformed(embedded=reverse, namespace=namespace)
+            files = planned.changed_files
+            look["planned"] = {"diff": planned.diff_redacted, "changed": bool(files), "files": files}
+            if reverse:
+                embedded = node.read(planned)
+                look["config"]["quorum"] = embedded.quorum
+                look["config"]["leaders_back"] = embedded.leader_count if embedded.mode == LEADER else None
+        look["config"]["own_digest"] = None if config.problems else node.own_digest(planned)
+        if options["timelock"] and not config.problems and not leaving and node.can_be_made_anew:
+            look["anew"] = _anew(node, probe)
+    except Refusal as refusal:
+        look["problems"].append(_of_refusal(refusal))
+    return look
+
+
+def _anew(node: NodeConfig, probe: dict) -> dict:
+    """What a switched node would get now. Its ``problems`` count only if it has not come to serve."""
+    try:
+        new = node.anew()
+    except Refusal as refusal:
+        return {"diff": "", "changed": False, "problems": [_of_refusal(refusal)]}
+    return {"diff": new.diff_redacted, "changed": bool(new.changed_files), "problems": _of_tls_files(probe)}
+
+
+def _of_tls_files(probe: dict) -> list:
+    problems = []
+    if probe["missing_files"]:
+        found = f"{', '.join(probe['missing_files'])} does not exist on the node, or is no file."
+        problems.append({"code": "config-tls-missing", "found": found})
+    if probe["unreadable_files"]:
+        problems.append(_unreadable(probe["unreadable_files"], probe["process"]["user"]["uid"]))
+    return problems
+
+
+def _of_refusal(refusal: Refusal) -> dict:
+    return {"code": refusal.code, "found": refusal.found, "do": refusal.do}
+
+
+def _problem(problem: Problem, path: str) -> dict:
+    """A problem as a dictionary. One that names no file, and has no advice of its own, is given ``path``."""
+    code, found = problem
+    is_placed = path in found or " (line " in found
+    if code == "config-invalid" and problem.do in (None, CODES[code].do) and not is_placed:
+        found = f"{path}: {found}"
+    return {"code": code, "found": found, **({"do": problem.do} if problem.do else {})}

@@ -1,0 +1,66 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A node obeys the run with the highest epoch that it has seen, and no other."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from ...refusal import Refusal
+from . import disk
+from .names import Beside
+
+MIGRATE, REVERSE, RENAME, REPAIR = "migrate.yml", "reverse.yml", "rename_namespace.yml", "repair.yml"
+SERVER_LIST, REHEARSE = "server_list.yml", "rehearse.yml"
+
+
+@dataclass(frozen=True)
+class Run:
+    """The acting run. ``run_id`` holds the record's lock at ``epoch``; ``playbook`` is the one to rerun if it dies."""
+
+    service: str
+    epoch: int
+    run_id: str
+    operator: str
+    playbook: str = MIGRATE
+
+
+def read_epoch(beside: Beside) -> dict | None:
+    """``{"service", "epoch", "run_id"}`` of the run that this node obeyed last; None if there was none.
+
+    It also has that run's ``playbook``, once the run has come to hold the node.
+    """
+    return disk.read_json(beside.epoch, ("service", "epoch", "run_id"))
+
+
+def require_current(beside: Beside, run: Run) -> bool:
+    """Whether ``run`` is new to the node. Raises Refusal operator-lock-lost if another run has taken over."""
+    found = read_epoch(beside)
+    if found is None:
+        return True
+    if found["service"] != run.service:
+        raise Refusal(
+            "inventory-node-shared",
+            f"{beside.path} was handled as the configuration of service {found['service']}, not of {run.service}.",
+            f"If that is the same service, call it {found['service']} again in atlasdb_service_name. If not, give each "
+            "a configuration file of its own.",
+        )
+    if found["epoch"] > run.epoch or (found["epoch"] == run.epoch and found["run_id"] != run.run_id):
+        raise Refusal(
+            "operator-lock-lost",
+            f"The node has taken orders from run {found['run_id']} with epoch {found['epoch']}; "
+            f"this is run {run.run_id} with epoch {run.epoch}.",
+        )
+    return found["epoch"] < run.epoch
+
+
+def obey(beside: Beside, run: Run, holds: bool = False) -> None:
+    """Remember ``run`` before its first effect. Call under the node's lock. Raises Refusal operator-lock-lost.
+
+    Only a call that ``holds`` the node is told the run's playbook.
+    """
+    if require_current(beside, run) or (holds and "playbook" not in (read_epoch(beside) or {})):
+        named = {"playbook": run.playbook} if holds else {}
+        disk.write_json(beside.epoch, {"service": run.service, "epoch": run.epoch, "run_id": run.run_id, **named})

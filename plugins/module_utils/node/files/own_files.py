@@ -1,0 +1,40 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The service's jars and stores, at the paths that the service has for them."""
+
+from __future__ import annotations
+
+import os
+
+from ..node import Node
+from ..processes.java import atlasdb_version
+from ..processes.probe import Look
+from .file_view import FileView
+from .plain_file import unreadable
+
+
+def look_at(node: Node, seen: Look, folders: list[str], required: list[str]) -> dict:
+    """``atlasdb_version``, ``missing_files`` and ``unreadable_files`` of node_info.
+
+    The ``folders`` of the jars may be a container's or the host's. While a container is down, the version is the one
+    from before its hold, and no file counts as missing.
+    """
+    if node.lacks_its_container(seen):
+        return _found(node.before.get("atlasdb_version") or atlasdb_version(folders), [], [])
+    view = FileView(node.processes, seen.main) if seen.main else None
+    if view is None or not view.has_own_root:
+        user = node.processes.user(seen.main) if seen.main else None
+        missing = [path for path in required if not os.path.exists(path)]
+        return _found(atlasdb_version(folders), missing, unreadable(required, user))
+    inside = [view.reached(folder) if os.path.isdir(view.reached(folder)) else folder for folder in folders]
+    version = atlasdb_version(inside)
+    if version["source"]:
+        version["source"] = version["source"].replace(node.processes.root_folder(seen.main or 0), "", 1)
+    # Whether its user can read a store is seen where the stores are opened, within the container.
+    return _found(version, [path for path in required if not os.path.exists(view.reached(path))], [])
+
+
+def _found(version: dict, missing: list[str], shut: list[str]) -> dict:
+    return {"atlasdb_version": version, "missing_files": missing, "unreadable_files": shut}

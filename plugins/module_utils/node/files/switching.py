@@ -1,0 +1,207 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Replace the hold with the staged file, or with the kept original."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+from typing import Any
+
+from ...refusal import Refusal
+from .. import staging
+from ..commands import environment as heritage
+from ..node import Node
+from ..processes.procfs import GRAIN_SECONDS
+from . import disk, hold
+from .epoch import Run
+from .names import Beside
+
+SWITCHED = "switched"
+REVERSED = "reversed"
+PUT_BACK = "put back"
+LOG_MARKS = "log_marks"
+"""The record's key for where the logs ended when a run last started the node."""
+_KEYS = ("how", "sha256", "hold_sha256", "service", "epoch", "run_id", "boot_id", "ticks", "was_running")
+
+
+def read_record(beside: Beside) -> dict | None:
+    """The record of the last switch and its run; None if there was none.
+
+    ``how``: switched to TimeLock, reversed from it, or put back. ``sha256``: the file put in place. ``boot_id`` and
+    ``ticks`` (clock ticks after boot): when. ``hold_sha256``: the hold that it ended. ``was_running`` and ``seen``: the
+    service before that hold. ``embedded``: hashes of the files before the last switch to TimeLock.
+    ``held_ticks``: since when that hold had lain there untouched; releases up to 0.3.0 did not write it.
+    """
+    return disk.read_json(beside.switched, _KEYS)
+
+
+def public(record: dict[str, Any] | None) -> dict[str, Any] | None:
+    """The record without what stays on the node."""
+    return record and {key: value for key, value in record.items() if key not in (LOG_MARKS, heritage.IN_RECORD)}
+
+
+def note(beside: Beside, more: dict[str, Any]) -> None:
+    """Add what a start has seen to the record, if there is one. A disk without room for that keeps no node down."""
+    record = read_record(beside)
+    if record is not None:
+        # The new file is this login's own, and would vouch for an environment that another user has written.
+        if not heritage.is_own(beside.switched):
+            record.pop(heritage.IN_RECORD, None)
+        with contextlib.suppress(Refusal):
+            disk.write_json(beside.switched, {**record, **more})
+
+
+def in_place(beside: Beside) -> dict[str, Any] | None:
+    """The record, if the node still has the file that a run switched in, gave back or put back; else None."""
+    record = read_record(beside)
+    return record if is_done(beside, record, (SWITCHED, REVERSED, PUT_BACK), None) else None
+
+
+def is_done(beside: Beside, record: dict | None, how: tuple[str, ...], marker: dict | None) -> bool:
+    """Whether the last switch is one of ``how`` and its file is still in place.
+
+    With a ``marker``, the switch must also have happened since that hold began.
+    """
+    if record is None or record["how"] not in how:
+        return False
+    if marker is not None and record["hold_sha256"] != marker["hold_sha256"]:
+        return False
+    current = disk.read(beside.path)
+    return current is not None and disk.sha256(current) == record["sha256"]
+
+
+def since(node: Node) -> int:
+    """When the node got its current configuration, in ticks of this boot; at most 0 if that was in an earlier boot.
+
+    This is the time of the switch or, if the files are not the switched-in ones, of their last change.
+    """
+    if record := in_place(node.install):
+        return record["ticks"] if record["boot_id"] == node.processes.boot_id() else 0
+    files = [beside.path for beside in (node.install, node.runtime) if beside is not None]
+    return node.processes.ticks_at(max(map(disk.changed_at, files)))
+
+
+def while_held(node: Node) -> range:
+    """The ticks of this boot in which the hold lay in the place of the current file."""
+    record = in_place(node.install)
+    if record is None or record["boot_id"] != node.processes.boot_id():
+        return range(0)
+    return range(record.get("held_ticks", record["ticks"]), record["ticks"])
+
+
+def plan_switch(node: Node, marker: dict | None) -> tuple[dict, dict | None]:
+    """The notes of the staged files. Raises Refusal if the files cannot be switched in."""
+    if marker is None:
+        raise Refusal(
+            "proof-missing",
+            f"The node is not held (kept from starting): there is no {node.install.marker}.",
+            hold.AGAIN,
+        )
+    hold.require_intact(node.install, marker)
+    hold.read_kept(node.install, marker["sha256"])
+    about = staging.require_staged(node.install)
+    if about["source_sha256"] != marker["sha256"]:
+        raise Refusal(
+            "config-changed",
+            f"What is staged beside {node.install.path} was made from a file with the SHA-256"
+            f" {about['source_sha256'][:16]}, but the node's original has {marker['sha256'][:16]}.",
+        )
+    return about, _plan_runtime(node, about)
+
+
+def _plan_runtime(node: Node, about: dict) -> dict | None:
+    """The note of the runtime file that is still to be switched in; None if there is none."""
+    wanted = about["with_runtime"]
+    if wanted is None:
+        return None
+    if node.runtime is None:
+        raise Refusal(
+            "config-changed",
+            f"The new configuration that is staged beside {node.install.path} needs a runtime file.",
+            "Name it in atlasdb_runtime_config_path.",
+        )
+    current = disk.read(node.runtime.path)
+    if current is not None and disk.sha256(current) == wanted:
+        return None
+    runtime = staging.require_staged(node.runtime)
+    if runtime["sha256"] != wanted:
+        raise Refusal(
+            "config-changed",
+            f"The file that is staged beside {node.runtime.path} does not belong to the staged install configuration.",
+        )
+    staging.require_source_unchanged(node.runtime, None)
+    return runtime
+
+
+def switch(node: Node, run: Run, marker: dict, about: dict, runtime: dict | None) -> None:
+    """Switch in what was planned: the runtime file first, since nothing reads it while the node is held."""
+    if runtime is not None:
+        old = disk.read(node.runtime.path)
+        hold.keep(node.runtime, old, disk.Ownership.of(node.runtime.path))
+        new = disk.read(node.runtime.staged)
+        with disk.prepared(node.runtime.next, new, disk.Ownership.of(node.runtime.path)):
+            disk.move(node.runtime.next, node.runtime.path)
+    new = disk.read(node.install.staged)
+    with disk.prepared(node.install.next, new, hold.original_ownership(node.install, marker)):
+        _record(node, run, REVERSED if about.get("embedded") else SWITCHED, about, marker)
+        disk.move(node.install.next, node.install.path)
+
+
+def put_back(node: Node, run: Run, marker: dict) -> None:
+    """Replace the hold with the kept file. Restore the runtime file too, if the new one was switched in already."""
+    original = hold.read_kept(node.install, marker["sha256"])
+    runtime = staging.read_about(node.runtime) if node.runtime is not None else None
+    if runtime is not None and runtime["sha256"] != runtime["source_sha256"]:
+        current = disk.read(node.runtime.path)
+        if current is not None and disk.sha256(current) == runtime["sha256"]:
+            old = hold.read_kept(node.runtime, runtime["source_sha256"])
+            kept = disk.Ownership.of(node.runtime.kept(runtime["source_sha256"]))
+            with disk.prepared(node.runtime.next, old, kept):
+                disk.move(node.runtime.next, node.runtime.path)
+    with disk.prepared(node.install.next, original, hold.original_ownership(node.install, marker)):
+        _record(node, run, PUT_BACK, {"sha256": marker["sha256"]}, marker)
+        disk.move(node.install.next, node.install.path)
+
+
+def _record(node: Node, run: Run, how: str, about: dict, marker: dict) -> None:
+    if how == SWITCHED and not about.get("from_timelock"):
+        runtime = staging.read_about(node.runtime) if node.runtime is not None else None
+        embedded = {"install": marker["sha256"], "runtime": runtime["source_sha256"] if runtime else None}
+    else:
+        embedded = (read_record(node.install) or {}).get("embedded")
+    # ticks_at takes one grain off, and the second is the margin.
+    held_ticks = node.processes.ticks_at(disk.changed_at(node.install.path) + 2 * GRAIN_SECONDS)
+    now = node.processes.now()
+    disk.write_json(
+        node.install.switched,
+        {
+            "how": how, "sha256": about["sha256"], "hold_sha256": marker["hold_sha256"],
+            "was_running": marker["was_running"], "seen": marker["seen"], "embedded": embedded,
+            "service": run.service, "epoch": run.epoch, "run_id": run.run_id,
+            "boot_id": node.processes.boot_id(), "ticks": now,
+            "held_ticks": held_ticks if hold.is_intact(node.install, marker) else now,
+            heritage.IN_RECORD: heritage.without_secrets(node),
+        },
+    )  # fmt: skip
+
+
+def is_clear(node: Node) -> bool:
+    """Whether the handover's temporary files are all gone."""
+    names = [node.install.marker, node.install.staged, node.install.staged_about]
+    if node.runtime is not None:
+        names += [node.runtime.staged, node.runtime.staged_about]
+    return not any(os.path.lexists(name) for name in names)
+
+
+def clear(node: Node) -> bool:
+    """Remove the handover's temporary files, and return whether there were any.
+
+    The marker goes last, so that a rerun finishes an interrupted cleanup.
+    """
+    runtime = staging.unstage(node.runtime) if node.runtime is not None else False
+    install = staging.unstage(node.install)
+    barrier = node.manager.remove_barrier()
+    return disk.discard(node.install.marker) or runtime or install or barrier

@@ -1,0 +1,349 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Observe a service on its node."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+from collections.abc import Callable, Collection, Iterable
+from dataclasses import asdict, dataclass, replace
+from urllib.parse import urlsplit
+
+from ...addresses import Endpoints
+from ...refusal import Refusal
+from ..files.config_in_use import why_unread
+from ..files.file_view import FileView
+from ..managers.interface import Manager, State
+from ..service import Service
+from . import namespaces
+from .ownership import Ownership, Verdict
+from .procfs import GRAIN_SECONDS, Process, Processes, descendants
+from .sockets import Socket, Sockets, Table
+from .translation import translations
+
+_LOOPBACK = ("localhost", "127.0.0.1", "::1")
+_NAME_THE_SERVICE = (
+    "Let atlasdb_pid_file name a file with the host's number of the service's own process, and set"
+    " atlasdb_service_ports. Remove a pid file that is left over. A container, or a program of supervisord, has an"
+    " atlasdb_service_manager of its own."
+)
+
+
+@dataclass(frozen=True)
+class Look:
+    """A snapshot of the manager's state and the service's live processes.
+
+    ``processes`` may be the service's, and must all end; ``Probe.proved`` says which of them are. ``vouched``: those
+    that need no evidence, since the manager knows them or they were proved before. ``ports``: those of the service
+    that are ports of the host; a service with a network of its own has none, and its ports end with that.
+
+    Sockets are read on first use, which raises Refusal probe-blind if they cannot be read.
+    """
+
+    state: State
+    processes: list[Process]
+    ports: list[int]
+    read_table: Callable[[], Table]
+    ownership: Ownership
+    vouched: set[int]
+
+    @property
+    def table(self) -> Table:
+        return self.read_table()
+
+    @functools.cached_property
+    def verdict(self) -> Verdict:
+        """The verdict on the processes that only a pid file names."""
+        return self.ownership.judge(set(self.state.hints) - self.vouched)
+
+    @property
+    def main(self) -> int | None:
+        """The pid of its first main process; None if none runs."""
+        return min(self.state.main & set(self.pids), default=None)
+
+    @property
+    def listening(self) -> list[int]:
+        """The ``ports`` that any process listens on."""
+        return sorted({found.port for found in self.table.listening} & set(self.ports))
+
+    @property
+    def running(self) -> bool:
+        return bool(self.processes)
+
+    @property
+    def pids(self) -> list[int]:
+        return [process.pid for process in self.processes]
+
+
+class Probe:
+    """Looks at one service. ``remembered`` is always what ``describe`` returned earlier, or None."""
+
+    def __init__(
+        self, service: Service, paths: list[str], manager: Manager, processes: Processes, sockets: Sockets,
+        commands: Collection[str] = (),
+    ):  # fmt: skip
+        """``paths``: the configuration file, and the runtime file if there is one. ``commands``: as ``describe`` gave
+        them at the last hold.
+        """
+        self._commands = commands
+        self._paths = paths
+        self._service = service
+        self._manager = manager
+        self._processes = processes
+        self._sockets = sockets
+
+    def look(self, remembered: dict | None) -> Look:
+        """Find the manager's processes, the remembered ones, those just like them, and all their descendants.
+
+        Raises Refusal probe-blind if it cannot look.
+        """
+        self._processes.require_sight()
+        state = self._manager.state(remembered)
+        everything = self._processes.all()
+        read_table = functools.lru_cache(maxsize=None)(self._sockets.table)
+        ownership = Ownership(self._service.ports, self._paths[0], self._processes, everything, read_table)
+        never = {pid for pid in state.hints if ownership.why_never(pid)}
+        if never:
+            left = state.main - never
+            state = replace(state, main=left, active=bool(left | state.others))
+        roots = state.main | state.others
+        vouched = state.others | (state.main - set(state.hints))
+        # A wrapper that restarts its service has no evidence between two tries, and was proved before.
+        vouched |= {pid for pid in state.main & set(state.hints) if self._processes.command(pid) in self._commands}
+        if remembered is not None:
+            roots |= self._recalled(remembered, everything, ownership)
+            vouched |= self._remembered(remembered, everything) & set(remembered.get("proved", []))
+        found = descendants(roots - ownership.login, everything) - ownership.login
+        processes = [everything[pid] for pid in sorted(found)]
+        ports = [] if self._has_own_network(state, found, remembered) else self._service.ports
+        return Look(state, processes, ports, read_table, ownership, descendants(vouched, everything))
+
+    def _has_own_network(self, state: State, pids: set[int], remembered: dict | None) -> bool:
+        if state.main & pids:
+            return all(self._processes.is_apart(pid, "net") for pid in state.main & pids)
+        return remembered.get("own_network", False) if remembered else state.published is not None
+
+    def _recalled(self, remembered: dict, everything: dict[int, Process], ownership: Ownership) -> set[int]:
+        """The remembered processes, and those just like them.
+
+        Releases up to 0.2.0 remembered whatever a pid file named, so each of theirs needs some evidence now.
+        """
+        found = self._remembered(remembered, everything) | self._alike(remembered, everything)
+        possible = {pid for pid in found if not ownership.why_never(pid)}
+        if "proved" in remembered:
+            return possible
+        was_misled = possible != found
+        return {pid for pid in possible if ownership.bears(pid) or (not was_misled and ownership.may_bear(pid))}
+
+    def proved(self, look: Look, planned: list[dict] | None = None) -> list[Process]:
+        """The processes that are proved to be the service's own. No other may get a signal.
+
+        ``planned``: the ``pids`` that the plan has seen, and has compared with the sessions at the store.
+        """
+        ownership = look.ownership
+        unnamed = {pid for pid in set(look.pids) - look.vouched - set(look.state.hints) if ownership.bears(pid)}
+        confirmed = look.verdict.likely & _among(look.processes, planned or [])
+        own = look.vouched | look.verdict.proved | confirmed | ownership.judge(unnamed).proved
+        return [one for one in look.processes if one.pid in own and not ownership.why_never(one.pid)]
+
+    def doubt(self, look: Look, planned: list[dict] | None = None) -> Refusal | None:
+        """Why the service must not be stopped: the stop could hit another process, or a start would miss the hold.
+
+        ``planned`` as in ``proved``.
+        """
+        return self.stranger(look, planned) or self._unread(look)
+
+    def _unread(self, look: Look) -> Refusal | None:
+        """Why none of the processes that may be the service itself would see the hold, or later the new file."""
+        if look.main is None:
+            return None
+        readers = [look.main]
+        if not FileView(self._processes, look.main).is_apart:
+            # It may be a wrapper, which has given its child other mounts.
+            connections = {found.inode for table in self._tables(look) for found in table.outgoing()}
+            readers = [pid for pid in look.pids if self._processes.sockets(pid) & connections] or readers
+        for path in self._paths:
+            refusals = [why_unread(self._processes, pid, set(look.pids), path) for pid in readers]
+            # A process that has ended meanwhile, as a held one does, sees no file at all.
+            if all(refusals) and all(map(self._processes.working_folder, readers)):
+                return refusals[0]
+        return None
+
+    def stranger(self, look: Look, planned: list[dict] | None = None) -> Refusal | None:
+        """Why the stop command could hit another process than the service's. ``planned`` as in ``proved``."""
+        if look.vouched & look.ownership.login:
+            found = (
+                "Stopping the service would also end Ansible's own login. The service manager says:"
+                f" {look.state.words}."
+            )
+            return Refusal("probe-blind", found, "Correct atlasdb_service_unit: it has to name the service alone.")
+        strangers = dict(look.verdict.strangers)
+        # If what the plan has seen is gone, the service was restarted since.
+        if planned and _among(filter(None, (self._processes.get(one["pid"]) for one in planned)), planned):
+            new = (look.verdict.likely & set(look.state.hints)) - _among(look.processes, planned)
+            strangers.update(dict.fromkeys(new, "the plan has not seen"))
+        said = [
+            f"{look.state.hints[pid]} names {look.ownership.name(pid)}, which {why}."
+            for pid, why in sorted(strangers.items())
+            if self._processes.get(pid)
+        ]
+        return Refusal("probe-blind", " ".join(said), _NAME_THE_SERVICE) if said else None
+
+    def is_older(self, look: Look, moment: float) -> bool:
+        """Whether ``started_at`` is before ``moment`` (Unix time); False if no process runs."""
+        started = self.started_at(look)
+        return started is not None and started + GRAIN_SECONDS < moment
+
+    def started_at(self, look: Look) -> float | None:
+        """The Unix time when the newest main process started; None if no process runs.
+
+        If the manager names no main process, all of the service's processes count.
+        """
+        judged = [process for process in look.processes if process.pid in look.state.main] or look.processes
+        return max((self._processes.started_at(process) for process in judged), default=None)
+
+    def suspended(self, look: Look) -> list[int]:
+        """The pids that a signal has stopped. They exit only when resumed or killed."""
+        return [pid for pid in look.pids if self._processes.is_suspended(pid)]
+
+    def of_before(self, processes: list[Process], remembered: dict) -> list[Process]:
+        """Those of ``processes`` that were there when ``remembered`` was seen."""
+        known = self._remembered(remembered, {process.pid: process for process in processes})
+        return [process for process in processes if process.pid in known]
+
+    def is_restarted(self, look: Look, remembered: dict) -> bool:
+        """Whether the service runs, and none of its processes was there when ``remembered`` was seen.
+
+        What a unit runs to clean up after its main process is no restart, and nor is a stranger in a pid file.
+        """
+        is_service = look.running and (look.main is not None or not look.state.others)
+        if not is_service or self.of_before(look.processes, remembered):
+            return False
+        return not any(map(self._processes.get, look.verdict.strangers))
+
+    def _remembered(self, remembered: dict, everything: dict[int, Process]) -> set[int]:
+        if remembered["boot_id"] != self._processes.boot_id():
+            return set()
+        return _among(everything.values(), remembered["pids"])
+
+    def _alike(self, remembered: dict, everything: dict[int, Process]) -> set[int]:
+        likes = set(remembered["likes"])
+        return {pid for pid in everything if self._processes.likeness(pid) in likes} if likes else set()
+
+    def sight(self, look: Look) -> dict:
+        """A look as JSON data.
+
+        ``pids``: ``pid``, ``start`` (ticks after boot) and ``cmd0``; ``listening``: the configured ports that any
+        process listens on; ``listening_own``: those that the service listens on; ``sockets``: ``local`` and ``remote``
+        of the service's established sockets, where ``local`` is what the other end sees if this host translates it.
+        """
+        tables, own = self._tables(look), self._own(look)
+        listening = self._listening_of(look, tables, own)
+        return {
+            "pids": [
+                {"pid": process.pid, "start": process.start, "cmd0": self._processes.program(process.pid)}
+                for process in look.processes
+            ],
+            "listening": sorted({*look.listening, *listening}),
+            "listening_own": listening,
+            "sockets": [{"local": found.local, "remote": found.remote} for found in _established(look, tables, own)],
+        }
+
+    def describe(self, look: Look, planned: list[dict] | None = None) -> dict:
+        """The result of ``sight``, plus ``boot_id`` and other facts to remember.
+
+        ``pid_files``: when each was written. ``likes``: fingerprints that match a copy of the main process, whoever
+        starts it. ``user``: the main process's user, or None if none runs. ``connected``: the remote ends of the
+        connections that the service has made. ``suspended``: the pids that a signal has stopped.
+        ``listening_anywhere``: whether the service listens on any port. ``proved``: the pids from ``proved``.
+        ``commands``: fingerprints of the main processes among these, wherever they are started.
+        ``own_network`` and ``own_root``: whether it has these, as in a container. ``manager``: the manager's facts.
+        """
+        tables, own, main = self._tables(look), self._own(look), look.main
+        proved = [process.pid for process in self.proved(look, planned)]
+        return {
+            **self.sight(look),
+            "connected": sorted({found.remote for table in tables for found in table.outgoing() if found.inode in own}),
+            "suspended": self.suspended(look),
+            "listening_anywhere": any(found.inode in own for table in tables for found in table.listening),
+            "boot_id": self._processes.boot_id(),
+            "likes": self._likes(look),
+            "user": self._processes.user(main) if main else None,
+            "pid_files": look.state.pid_files,
+            "proved": proved,
+            "commands": sorted({self._processes.command(pid) for pid in look.state.main & set(proved)} - {None}),
+            "own_network": self._has_own_network(look.state, set(look.pids), None),
+            "own_root": FileView(self._processes, main).has_own_root if main else look.state.published is not None,
+            "manager": look.state.facts,
+        }
+
+    def health(self, look: Look) -> dict | None:
+        """The answer of the health URL. A port that only the service's own network has is asked there."""
+        # Python's HTTP client is slow to import, and a stop does not need it.
+        from .health import health
+
+        url = self._service.health_url
+        if look.main and self._processes.is_apart(look.main, "net"):
+            with contextlib.suppress(OSError, ValueError):  # this login may not enter, or the URL is none
+                parts, inside = urlsplit(url), self._sockets.table_of(look.main, look.table).listening
+                port = parts.port or (443 if parts.scheme == "https" else 80)
+                is_inner = port in {found.port for found in inside} - set(look.state.published or {})
+                if is_inner and parts.hostname in _LOOPBACK:
+                    with namespaces.network_of(look.main):
+                        return health(url)
+        return health(url)
+
+    def objections(self, look: Look) -> list[dict]:
+        """What speaks against a stop and a start: ``code``, ``found``, ``do``, and whether it ``is_grave``."""
+        refusals = filter(None, [self.doubt(look)])
+        grave = [{"code": one.code, "found": one.found, "do": one.do, "is_grave": True} for one in refusals]
+        return grave + [{"code": "probe-blind", **asdict(slip)} for slip in self._manager.slips()]
+
+    def connected(self, endpoints: Endpoints) -> list[str]:
+        """The remote end of each connection to ``endpoints`` in our network namespace, from any process."""
+        return sorted(found.remote for found in self._sockets.table().established if found.remote in endpoints)
+
+    def connected_others(self, look: Look) -> list[str]:
+        """The remote ends of the outgoing connections in our network namespace that are not the service's."""
+        table, own = look.table, self._own(look)
+        return sorted({found.remote for found in table.outgoing() if found.inode not in own})
+
+    def _own(self, look: Look) -> set[int]:
+        return set().union(*(self._processes.sockets(pid) for pid in look.pids))
+
+    def _tables(self, look: Look) -> list[Table]:
+        """The sockets of each network in which the service has a process."""
+        networks = {self._processes.namespace(pid, "net") or str(pid): pid for pid in look.pids}
+        return [self._sockets.table_of(pid, look.table) for pid in networks.values()]
+
+    def _listening_of(self, look: Look, tables: list[Table], inodes: set[int]) -> list[int]:
+        """The inventory may name the port inside a container, or the host's port that leads there."""
+        ports = {found.port for table in tables for found in table.listening if found.inode in inodes}
+        published = look.state.published or {}
+        return [port for port in self._service.ports if port in ports or published.get(port) in ports]
+
+    def _likes(self, look: Look) -> list[str]:
+        """The likeness of each main process, unless a process outside the service has the same one.
+
+        Containers of other services may have the same arguments in the same folder.
+        """
+        main = {pid for pid in look.state.main & set(look.pids) if not FileView(self._processes, pid).has_own_root}
+        likes = {self._processes.likeness(pid) for pid in main} - {None}
+        others = {self._processes.likeness(pid) for pid in set(self._processes.pids()) - set(look.pids)}
+        return sorted(likes - others)
+
+
+def _among(processes: Iterable[Process], seen: list[dict]) -> set[int]:
+    """The pids of those ``processes`` that are among the ``pids`` of an earlier sight."""
+    known = {(one["pid"], one["start"]) for one in seen}
+    return {process.pid for process in processes if (process.pid, process.start) in known}
+
+
+def _established(look: Look, tables: list[Table], inodes: set[int]) -> list[Socket]:
+    found = {socket for table in tables for socket in table.established if socket.inode in inodes}
+    seen_as = translations() if found - set(look.table.established) else {}
+    found = {replace(socket, local=seen_as.get((socket.local, socket.remote), socket.local)) for socket in found}
+    return sorted(found, key=lambda socket: (socket.remote, socket.local))

@@ -1,0 +1,95 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The automated migration at a client's first start on TimeLock: which clients support it, and whether it happened.
+
+Sources: AtlasDB TimeLockMigrator.java, DbAtlasDbFactory.java (wired in at 0.253.2), AtlasDbFactory.java (the message
+for a store without support), CassandraTimestampBackupRunner.java.
+"""
+
+from __future__ import annotations
+
+from typing import Mapping
+
+from ...bound import ACTIVE
+from ...client_config.versions import parse_version
+from ...refusal import Refusal
+from ..facts import Course, Service
+
+MANUAL, AUTOMATED = "manual", "automated"
+RELATIONAL_SINCE = (0, 253, 2)
+BACKUP_TOLD_SINCE = (0, 65, 2)
+"""Older Cassandra clients log a different number than the one that they back up."""
+
+FORWARD_TOLD_SINCE = (0, 318, 0)
+"""Older clients do not log that they fast-forward TimeLock."""
+
+_NOT_DONE = "doesn't yet support automated migration"
+_FORWARDED = "Now fast forwarding the timestamp"
+_BACKUP = "[BACKUP]"
+
+
+def suitable(service: Service, course: Course) -> list:
+    """A refusal where the client is to migrate its service, and cannot."""
+    if not service.read or service.request.repair or (service.state is not None and not course.changes_store):
+        return []
+    found = unsuitable(service.request.migration, service.config)
+    return [found] if found else []
+
+
+def unsuitable(migration: str, config: Mapping) -> Refusal | None:
+    """Why a service with ``config`` (of a look at a node) cannot be left to migrate itself, or None."""
+    if migration not in (MANUAL, AUTOMATED):
+        return Refusal("migration-unsuitable", f"timelock_migration is {migration!r}, neither manual nor automated.")
+    if migration == MANUAL or config["shared"]["store"] != "relational":
+        return None
+    try:
+        suits = parse_version(config["version"]) >= RELATIONAL_SINCE
+    except Refusal as refusal:
+        return refusal
+    found = (
+        f"The service has AtlasDB {config['version']}. Before 0.253.2 a client cannot migrate a relational store by"
+        " itself."
+    )
+    return None if suits else Refusal("migration-unsuitable", found)
+
+
+def require_done(store: dict, ts: int) -> None:
+    """Refuse ``migration-not-done`` where the client that was started has left the store active."""
+    if store["state"] == ACTIVE:
+        found = (
+            f"The client was started on TimeLock, but did not invalidate its store. The bound is {store['bound']},"
+            f" and was {ts} (TS) when the nodes had stopped."
+        )
+        raise Refusal("migration-not-done", found)
+
+
+def said_since(lines: list, before: list) -> list:
+    """The log ``lines`` that were not there ``before``, stripped of the line number and colon that ``grep -n`` adds.
+
+    Every line includes its time, so a rotated log's lines differ from the old lines with the same numbers.
+    """
+    known = set(before)
+    return [line.partition(":")[2] for line in lines if line not in known]
+
+
+def require_told(lines: list, version: str, store: str, ts: int) -> None:
+    """Refuse ``migration-not-done`` unless the client's log ``lines`` report a migration from ``ts``.
+
+    Only messages that a client of ``version`` logs are required.
+    """
+    said = [line for line in lines if line.strip()]
+    wrong = [line for line in said if _NOT_DONE in line]
+    if wrong:
+        raise Refusal("migration-not-done", f"The client's log says: {wrong[-1].strip()[:300]}.")
+    numbers = parse_version(version)
+    if numbers >= FORWARD_TOLD_SINCE and not any(_FORWARDED in line for line in said):
+        raise Refusal("migration-not-done", "The client's log does not say that it has fast-forwarded TimeLock.")
+    if store != "cassandra" or numbers < BACKUP_TOLD_SINCE:
+        return
+    if not any(_BACKUP in line and str(ts) in line for line in said):
+        raise Refusal(
+            "migration-not-done",
+            f"The client's log does not say that it has kept the store's last timestamp bound, {ts}, as its backup.",
+        )

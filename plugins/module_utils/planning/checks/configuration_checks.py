@@ -1,0 +1,228 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Checks of the nodes' configurations against each other, the inventory and the record."""
+
+from __future__ import annotations
+
+from ...bound import ACTIVE, INVALIDATED
+from ...client_config.reading import LEADER
+from ...refusal import Refusal
+from ...timelock.servers import in_common, in_order
+from ..facts import HELD, MIGRATE, REVERSE, TIMELOCK, Course, Node, Record, Service
+from .first_start import corrected, has_served
+
+_OF_ALL = ("namespace", "store", "kvs")
+"""The keys that all nodes of a service share, even while some are on TimeLock already and others are held."""
+
+GIVE_IT_THEIRS = (
+    "Do not release it as its file says: the file that is kept may be out of date. Give it the file that the others "
+    "have, and remove its hold: see 'A node is gone for good' in the runbook."
+)
+
+
+def disagreement(service: Service, _course: Course) -> list:
+    """Refusals if the nodes' configurations do not describe the same service."""
+    # other_timelock judges the lists of an unfinished run.
+    return differences(service.read, ("timelock_servers",) if service.record.unfinished else ())
+
+
+def differences(nodes: list, but: tuple = ()) -> list:
+    """Refusals for the keys in which ``nodes`` differ, except the keys in ``but``."""
+    shared = {node.name: node.config["shared"] for node in nodes}
+    switched = [node.name for node in nodes if node.own_mode == TIMELOCK]
+    others = [name for name in shared if name not in switched]
+    refusals = [_difference(shared, list(shared), key) for key in _OF_ALL if key not in but] if shared else []
+    for group in (switched, others):
+        keys = sorted(set(shared[group[0]]) - {*_OF_ALL, *but}) if group else []
+        refusals += [_difference(shared, group, key) for key in keys]
+    return [refusal for refusal in refusals if refusal]
+
+
+def _difference(shared: dict, names: list, key: str) -> Refusal | None:
+    values = {name: shared[name][key] for name in names}
+    if all(value == values[names[0]] for value in values.values()):
+        return None
+    found = ", ".join(f"{name}: {value}" for name, value in values.items())
+    do = _OF_ONE_SERVICE if key in ("namespace", "kvs") else None
+    return Refusal("config-nodes-disagree", f"The nodes differ in {key} ({found}).", do)
+
+
+_OF_ONE_SERVICE = (
+    "If these are nodes of two services, correct atlasdb_service_name, or the groups of the inventory. Only if"
+    " they are one service, make their configuration files agree. Then plan again."
+)
+
+
+def harmless_keys(service: Service, _course: Course) -> list:
+    """Notes on keys that pass only because atlasdb_config_harmless_keys names them, or that cannot matter."""
+    remarks = dict.fromkeys(remark.rstrip(".") for node in service.read for remark in node.config.get("remarks", []))
+    found: dict = {}
+    for node in service.read:
+        for key in node.config.get("harmless_keys", []):
+            found.setdefault(key, []).append(node.name)
+    return [
+        f"{key} in the configuration of {', '.join(names)} changes neither store nor namespace, says"
+        " atlasdb_config_harmless_keys"
+        for key, names in found.items()
+    ] + list(remarks)
+
+
+def leaders_are_nodes(service: Service, course: Course) -> list:
+    """A refusal if a leader block names more nodes than the inventory: the block of now, or that of the way back.
+
+    If the list of leaders is a placeholder, only its quorum can be compared. The operator can accept with a reason.
+    """
+    if service.record.unfinished or (course.todo, service.state) not in ((MIGRATE, ACTIVE), (REVERSE, INVALIDATED)):
+        return []
+    counts = [(_leaders(node, course), node.config["quorum"]) for node in service.read]
+    named = max((count or 0 for count, _quorum in counts), default=0)
+    quorums = [quorum for count, quorum in counts if count == 0]
+    if named > len(service.nodes):
+        found = f"The leader block of {service.name} names {named} nodes, and the inventory {len(service.nodes)}."
+    elif max(quorums, default=0) > len(service.nodes):
+        found = f"The leader block of {service.name} needs {max(quorums)} nodes."
+        found += f" The inventory has {len(service.nodes)}."
+    else:
+        return [_UNCOUNTED] if quorums else []
+    return [service.request.unless_accepted(Refusal("inventory-node-missing", found))]
+
+
+_UNCOUNTED = "not checked: whether the inventory has every node. The list in the leader block is a placeholder"
+
+
+def _leaders(node: Node, course: Course) -> int | None:
+    """How many nodes the leader block of ``node`` names: 0 behind a placeholder, and None without a block."""
+    if node.own_mode == LEADER:
+        return node.config["shared"].get("leader_count")
+    return node.config.get("leaders_back") if course.todo == REVERSE else None
+
+
+def other_timelock(service: Service, _course: Course) -> list:
+    """Refusals for nodes whose TimeLock servers differ from the inventory's.
+
+    An unfinished run goes on with another list of the same cluster, since no other playbook takes the service until it
+    has ended.
+    """
+    found: list = []
+    lost, rewritten = service.request.timelock_is_lost, [node.name for node in corrected(service)]
+    for node, used, named in lists_of_servers(service):
+        one_cluster = in_common(used, named)
+        if in_order(used) == in_order(named) or (node.name in rewritten and (one_cluster or not has_served(service))):
+            continue
+        said = f"The node {node.name} uses {', '.join(in_order(used)) or 'no server'}."
+        said += f" The inventory names {', '.join(in_order(named)) or 'none'}."
+        if one_cluster and service.record.unfinished and not lost:
+            found.append(f"{said} If the service stays on TimeLock, run server_list.yml when this run has ended")
+        else:
+            do = _ASK_THE_LOST_ONE if lost else _ONE_CLUSTER if one_cluster else None
+            found.append(Refusal("config-other-timelock", said, do))
+    return found
+
+
+_ONE_CLUSTER = (
+    "A server is in both lists. If the inventory's is right, run server_list.yml, which brings it to one node after the"
+    " other; if not, correct timelock_server_urls."
+)
+_ASK_THE_LOST_ONE = (
+    "Name these servers for this run (timelock_server_urls), even if there is a new TimeLock: so the run sees that "
+    "they are lost. See 'TimeLock is lost' in the runbook."
+)
+
+
+def is_on_another_timelock(service: Service) -> bool:
+    """Whether a node takes timestamps from a counter that is not known to be the service's."""
+    strange = not service.record.unfinished and _on_other_namespace(service.read, service.record)
+    elsewhere = any(named and not in_common(used, named) for _node, used, named in lists_of_servers(service))
+    return bool(strange) or elsewhere
+
+
+def lists_of_servers(service: Service) -> list:
+    """(node, servers used, servers wanted) for each node on TimeLock. A held node is judged by its kept file."""
+    return [
+        (
+            node,
+            (node.config["timelock"] or {}).get("servers", []),
+            node.look.get("servers") or list(service.request.servers),
+        )
+        for node in service.read
+        if node.own_mode == TIMELOCK
+    ]
+
+
+def namespace_on_record(service: Service, _course: Course) -> list:
+    """Refusals for nodes whose namespace differs from the recorded one, unless a run is unfinished."""
+    if service.record.unfinished:
+        return []
+    return _on_left_namespace(service.read, service.record) + _on_other_namespace(service.read, service.record)
+
+
+def _is_ahead(node: Node, record: Record) -> bool:
+    """Whether ``node`` has obeyed a run that the ``record`` has forgotten."""
+    return node.obeyed_epoch > record.epoch
+
+
+def is_of_later_run(node: Node, record: Record) -> bool:
+    """Whether ``node`` got its file from a run that the ``record`` has forgotten."""
+    return _is_ahead(node, record) and bool(node.probe.get("as_switched"))
+
+
+def _judged_by(record: Record, nodes: list) -> list:
+    """The nodes whose namespace the ``record`` can judge.
+
+    A record restored from an older copy of the store does not know the files that a later run has switched in.
+    """
+    return [node for node in nodes if not is_of_later_run(node, record)]
+
+
+def _on_left_namespace(nodes: list, record: Record) -> list:
+    """Refusals for nodes that are back on the namespace from before a rename."""
+    left, now = record.get("renamed_from"), record.get("namespace")
+    back = [node for node in _judged_by(record, nodes) if left and node.namespace == left != now]
+    down = [node.name for node in back if node.mode == HELD and not node.running]
+    names = [node.name for node in back if node.name not in down]
+    refusals = []
+    if names:
+        found = f"{', '.join(names)} has the old namespace {left} again. The service's namespace was renamed to {now}."
+        do = (
+            f"Stop it now: timestamps of {left} are old ones. Find who put its old file back, and give the node the"
+            " file with the namespace"
+        )
+        refusals.append(Refusal("config-drifted", found, _unless_forgotten(f"{do} {now}.", back, record)))
+    if down:
+        found = (
+            f"{', '.join(down)} is held, and down, with the old namespace {left}. The service's namespace was"
+            f" renamed to {now}."
+        )
+        refusals.append(Refusal("config-nodes-disagree", found, GIVE_IT_THEIRS))
+    return refusals
+
+
+def _on_other_namespace(nodes: list, record: Record) -> list:
+    """Refusals for nodes on TimeLock with a namespace that the ``record`` knows nothing of.
+
+    That namespace's counter is unrelated to the timestamps that the service got before.
+    """
+    now, own = record.get("namespace"), (record.get("namespace"), record.get("renamed_from"))
+    others = [node for node in _judged_by(record, nodes) if node.mode == TIMELOCK and node.namespace not in own]
+    if not now or not others:
+        return []
+    found = ", ".join(f"{node.name} uses the namespace {node.namespace}" for node in others)
+    do = (
+        "Stop it now: timestamps of that namespace may be old ones. Find who changed its file, and give the node"
+        f" the file with the namespace {now}."
+    )
+    do = _unless_forgotten(do, others, record)
+    return [Refusal("config-other-timelock", f"{found}, but the service's record has the namespace {now}.", do)]
+
+
+def _unless_forgotten(do: str, nodes: list, record: Record) -> str:
+    """``do``, unless the record has forgotten a run that may have renamed the service."""
+    return _LEARN_WHICH if any(_is_ahead(node, record) for node in nodes) else do
+
+
+_LEARN_WHICH = (
+    "Stop it now, and change no file yet: the record is older than a run that this node has obeyed, which may have "
+    "renamed the service. Learn from the reports of its last runs which namespace it has, and give it that one."
+)

@@ -1,0 +1,261 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Checks of a service's fence, which shuts out the old login and replaces it with a new one.
+
+A look at the fence (operations.fleet_plan.fence_look) has ``new`` (the login in the inventory, or None), ``old``,
+``state`` (the old login's LoginState; None if it does not exist), ``untried`` (why its lockout could not be verified)
+and ``trial`` (what the new login sees: ``identity`` and ``missing``, or ``refusal``). The look has a ``refusal`` if the
+store supports no fence, or does not show the old login.
+"""
+
+from __future__ import annotations
+
+from typing import Mapping
+
+from ...identity import same_kvs
+from ...refusal import Refusal
+from ...stores.clients.messages import like_nodes
+from ...stores.session_names import words
+from ..facts import TIMELOCK, Course, Service
+
+_KNOWN = (
+    "See that every node of the database cluster is up, and that the login works now, before the run disables it."
+    " If its password is encrypted in the service's configuration, give it as service_login in"
+    " atlasdb_kvs_overrides."
+)
+_NO_FENCE = (
+    "unset atlasdb_kvs_new_login. Without that variable the old login stays open, also to a client that the run misses"
+)
+_LET_IT_IN = "Add the login to the pooler's list of users and reload that, or to the server's pg_hba.conf."
+_SAME_PLACE = (
+    "Correct hosts, port and database in atlasdb_kvs_overrides: they must name the database that the nodes reach."
+)
+_OWN_LOGINS = f"Take user= out of the connection pooler's entry for the database. If you cannot, {_NO_FENCE}."
+
+
+def old_login(nodes: list, record: Mapping) -> str | None:
+    """The login to shut out: the one that an unfinished run has on record, else that of the ``nodes``.
+
+    If all nodes are on TimeLock, it is the old login that the handover recorded.
+    """
+    on_record = record.get("fence")
+    embedded = [node.config.get("login") for node in nodes if node.mode != TIMELOCK]
+    if on_record and (record["unfinished"] or not embedded):
+        return on_record["old"]
+    return next((login for login in embedded if login), None)
+
+
+def shuts_out_the_old_login(service: Service, course: Course) -> list:
+    """Refusals and notes on the fence: its planned effect before a migration, or its state afterwards."""
+    look, record = service.store.get("fence"), service.record
+    if service.state is None or not service.whole or look is None:
+        return []
+    if not course.changes_store:
+        return _weakened(look, record.get("fence"))
+    return against_shutting_out(service, look) + _announced(service, look)
+
+
+def against_shutting_out(service: Service, look: Mapping) -> list:
+    """Refusals to shut out the service's old login, from a ``look`` at the fence."""
+    record = service.record
+    before = record.get("fence") or {}
+    fenced = before.get("old") == look["old"]
+    if look["new"] is None:
+        # If the store does not show the old login, the record says whether anything was taken from it.
+        whole = look["state"]["enabled"] if look["state"] else look["old"] not in (record.get("taken") or {})
+        if not fenced or whole:
+            return []
+        found = (
+            f"A run on record has shut out the login {before['old']}, and given nodes of the service {service.name}"
+            " the login"
+        )
+        return [Refusal("fence-changed", f"{found} {before['new']}.")]
+    if look.get("refusal"):
+        return [look["refusal"]]
+    unclear = _changed(service, look, before if record.unfinished else {}) or _unknown(service, look)
+    if unclear:
+        return [unclear]
+    return _of_old(look, fenced) + (_of_new(look, service.store) or _from_the_nodes(service, look["new"]))
+
+
+def lets_the_old_login_in(service: Service, course: Course) -> list:
+    """Refusals to let the old login in again, for a service that is to go back."""
+    look, fence = service.store.get("fence"), service.record.get("fence")
+    if service.state is None or not service.whole or look is None or not fence or not course.changes_store:
+        return []
+    if look["new"] != fence["new"]:
+        found = f"The service {service.name} was given the login {fence['new']} in place of the login {fence['old']}"
+        return [Refusal("fence-changed", f"{found}, and a rollback needs both logins.")]
+    if look.get("refusal"):
+        return [look["refusal"]]
+    if look["state"] is None:
+        return [_no_such_login(look["old"])]
+    return _rights(look)
+
+
+def _changed(service: Service, look: Mapping, before: Mapping) -> Refusal | None:
+    """The nodes of one service never have more than two logins: one that is shut out, and one that is not."""
+    if before and (before["old"], before["new"]) != (look["old"], look["new"]):
+        found = f"An unfinished run of the service {service.name} replaces the login {before['old']} by {before['new']}"
+        return Refusal("fence-changed", f"{found}. This run would replace {look['old']} by {look['new']}.")
+    left = [node.name for node in service.nodes if node.mode == TIMELOCK and node.config.get("login") == look["old"]]
+    if left:
+        found = f"{', '.join(left)} is on TimeLock already, with the login {look['old']} that would be shut out."
+        return Refusal("fence-changed", found, f"For this service, {_NO_FENCE}.")
+    return None
+
+
+def _unknown(service: Service, look: Mapping) -> Refusal | None:
+    named = {node.name: node.config.get("login") for node in service.nodes if node.mode != TIMELOCK}
+    if None in named.values():
+        found = "The login in the configuration is encrypted or missing, so the run cannot tell whom to shut out."
+        do = f"Write the login there in plain text. If you cannot, {_NO_FENCE}."
+        return Refusal("config-secret-encrypted", found, do)
+    if len(set(named.values())) > 1:
+        found = ", ".join(f"{name}: {login}" for name, login in named.items())
+        return Refusal("config-nodes-disagree", f"The nodes differ in their login ({found}).")
+    if look["old"] == look["new"]:
+        return Refusal(
+            "fence-login",
+            f"{look['new']} is the login that the service has already. The new login must be another one.",
+        )
+    return None if look["state"] else _no_such_login(look["old"])
+
+
+def _no_such_login(login: str) -> Refusal:
+    found = f"There is no role {login} on the server: a pooler may know it, or the address leads elsewhere."
+    return Refusal(
+        "fence-login",
+        found,
+        f"If the store's address is wrong, correct it in atlasdb_kvs_overrides. Otherwise {_NO_FENCE}.",
+    )
+
+
+def _of_old(look: Mapping, fenced: bool) -> list:
+    old, state = look["old"], look["state"]
+    if state["own"]:
+        return [Refusal("fence-denied", f"The collection itself uses the login {old}, which is to be shut out.")]
+    found = _rights(look)
+    if state["elsewhere"]:
+        names = ", ".join(state["elsewhere"])
+        said = (
+            f"The login {old} is not this service's alone: it has sessions or rights in {names} on the same server"
+            " as well."
+        )
+        found.append(Refusal("fence-shared", said))
+    if not state["enabled"] and not fenced:
+        said = f"The nodes' login {old} is disabled already, and no run on record has disabled it."
+        found.append(Refusal("fence-login", said, "Find out who disabled it and why. Enable it again before the run."))
+    elif look["untried"]:
+        said = (
+            f"The run cannot try the login {old}, so it could not verify later that it is shut out: {look['untried']}"
+        )
+        found.append(Refusal("fence-login", said, _KNOWN))
+    return found
+
+
+def _rights(look: Mapping) -> list:
+    missing = look["state"]["missing_rights"]
+    said = f"The collection's login may not shut out the login {look['old']} and its sessions, or let it in again."
+    return (
+        [Refusal("fence-denied", said, f"As a database administrator, run: {'; '.join(missing)}.")] if missing else []
+    )
+
+
+def _of_new(look: Mapping, store: Mapping) -> list:
+    new, trial = look["new"], look["trial"]
+    if "refusal" in trial:
+        return [Refusal("fence-login", f"The new login {new} cannot be used: {trial['refusal']}")]
+    difference = same_kvs(store["identity"], trial["identity"])
+    if difference:
+        do = "Give it the search path with which it finds the service's tables."
+        return [Refusal("fence-login", f"The new login {new} does not find what the service uses: {difference}.", do)]
+    if trial["missing"]:
+        found = f"The new login {new} lacks rights that the service needs."
+        return [Refusal("fence-login", found, f"As a database administrator, run: {'; '.join(trial['missing'])}.")]
+    return []
+
+
+def _from_the_nodes(service: Service, new: str) -> list:
+    """A refusal unless the ``new`` login arrives in the service's database as itself, from each node that tried it."""
+    place = {key: service.store["identity"].get(key) for key in ("system_identifier", "database_oid")}
+    for node in service.nodes:
+        tried = node.look.get("login_tried") or {"denied": [], "sessions": []}
+        if tried["denied"]:
+            found = f"The new login {new} cannot log in from {node.name}. {'; '.join(tried['denied'])}."
+            return [Refusal("fence-login", found, _LET_IT_IN)]
+        for session in tried["sessions"]:
+            way = f"From {node.name} through {session['at']}, the new login {new}"
+            if not place.items() <= session.items():
+                return [
+                    Refusal("fence-login", f"{way} reaches another database than the collection does.", _SAME_PLACE)
+                ]
+            if not session["as_itself"]:
+                return [
+                    Refusal(
+                        "fence-login",
+                        f"{way} becomes another login: a pooler uses one login for all clients.",
+                        _OWN_LOGINS,
+                    )
+                ]
+    return []
+
+
+def _untried(service: Service, new: str) -> list:
+    """Notes on the nodes that could not try the ``new`` login."""
+    trials = {node.name: node.look.get("login_tried") for node in service.nodes}
+    return [
+        f"not checked: whether {new} gets in from {name}: {'; '.join(tried['untried'])}"
+        for name, tried in trials.items()
+        if tried and tried["untried"] and not tried["sessions"]
+    ]
+
+
+def shared(services: Mapping, stores: Mapping) -> dict:
+    """A refusal for each service whose old login is also used by another service on the same server."""
+    users: dict = {}
+    for name, nodes in services.items():
+        server = _server_of((stores.get(name) or {}).get("identity") or {})
+        for login in {node.config.get("login") for node in nodes if node.config.get("login") and server}:
+            users.setdefault((server, login), []).append(name)
+    refusals = {}
+    for (_server, login), names in users.items():
+        for name in names:
+            look = (stores.get(name) or {}).get("fence") or {}
+            others = [other for other in names if other != name]
+            if others and look.get("new") and look.get("old") == login:
+                refusals[name] = Refusal(
+                    "fence-shared", f"The login {login} is used by other services as well: {', '.join(others)}."
+                )
+    return refusals
+
+
+def _server_of(identity: Mapping):
+    """The scope of a login: a PostgreSQL server or a Cassandra cluster."""
+    return identity.get("system_identifier") or identity.get("started") or tuple(identity.get("host_ids") or ())
+
+
+def _announced(service: Service, look: Mapping) -> list:
+    """Notes on what the fence will do, and on the sessions outside the known nodes that it will cut off."""
+    if look["new"] is None or look.get("refusal"):
+        return []
+    own = {pair["local"] for node in service.nodes for pair in node.process.sockets}
+    sessions = [one for one in service.store.get("sessions") or [] if one["user"] == look["old"]]
+    others = [one for one in sessions if f"{one['address']}:{one['port']}" not in own]
+    if service.store.get("shown"):
+        theirs = like_nodes(others, service.store["view"]["names"])
+        others = [one for one in others if one["application"] and one not in theirs]
+    said = [f"fence: {look['old']} will be shut out, and {look['new']} stand in its place"]
+    said += _untried(service, look["new"])
+    return said + ([f"the fence will cut off sessions that are of no node: {words(others)}"] if others else [])
+
+
+def _weakened(look: Mapping, fence: Mapping | None) -> list:
+    """A note if the fence has weakened since the handover, or cannot be checked."""
+    if fence and look.get("refusal"):
+        return [f"whether its old login {fence['old']} is still shut out is not seen: {look['refusal'].found}"]
+    if not fence or not look.get("state") or look["state"]["shut_out"]:
+        return []
+    return [f"its old login {fence['old']}, which the handover shut out, may log in again, or use what it could"]

@@ -1,0 +1,69 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Nodes that an unfinished migration has switched to TimeLock, and that have not come to serve there."""
+
+from __future__ import annotations
+
+from ...addresses import split
+from ...refusal import Refusal
+from ...timelock.servers import places
+from ..facts import HELD, MIGRATE, TIMELOCK, Course, Node, Service
+
+
+def has_served(service: Service) -> bool:
+    """Whether a node is known to have served on TimeLock since the bound was last used."""
+    written = [one["number"] for one in service.store.get("corroboration") or []]
+    if _has_ended(service) or any(_is_above_bound(service, number) for number in written):
+        return True
+    return any(node.mode == TIMELOCK and node.serves and _is_connected(service, node) for node in service.read)
+
+
+def _is_connected(service: Service, node: Node) -> bool:
+    """Whether ``node`` is connected to a port of TimeLock. Its own list may have other names than the inventory's."""
+    ports = {port for _host, port, _path in places(list(service.request.servers))}
+    return any(split(pair["remote"])[1] in ports for pair in node.process.sockets)
+
+
+def _has_ended(service: Service) -> bool:
+    """Whether a run has finished a migration from this bound. Later runs may have renamed the service since."""
+    return _is_above_bound(service, (service.record.get("numbers") or {}).get("fresh", 0))
+
+
+def _is_above_bound(service: Service, number: int | str) -> bool:
+    bound = service.store.get("backup") or service.store.get("bound")
+    return bound is not None and int(number) > bound
+
+
+def stranded(service: Service) -> list[Node]:
+    """The nodes that still have the file which the unfinished migration gave them, and do not serve with it."""
+    unfinished = service.request.direction == MIGRATE and service.record.began == MIGRATE
+    if not unfinished or _has_ended(service) or not (service.invalidated or service.record.client_may_migrate):
+        return []
+    served = has_served(service)
+    switched = [node for node in service.read if node.look.get("anew")]
+    return [node for node in switched if node.mode == HELD or not (served and node.serves)]
+
+
+def corrected(service: Service) -> list[Node]:
+    """The stranded nodes for which the inventory now gives other files."""
+    return [node for node in stranded(service) if node.look["anew"]["changed"]]
+
+
+def to_restart(service: Service) -> list[str]:
+    """The stranded nodes that are stopped again: they get other files, or their start hangs."""
+    hanging = [node for node in stranded(service) if node.running and not node.may_be_starting]
+    return [node.name for node in (*corrected(service), *hanging)]
+
+
+def new_files(service: Service, _course: Course) -> list[Refusal | str]:
+    """Why a stranded node cannot get its files anew, and a note on those that get other ones."""
+    found: list[Refusal | str] = [
+        Refusal(one["code"], f"{node.name}: {one['found']}", one.get("do"))
+        for node in stranded(service)
+        for one in node.look["anew"]["problems"]
+    ]
+    if names := ", ".join(node.name for node in corrected(service)):
+        found.append(f"{names}: switched to TimeLock and not serving. The run writes what the inventory says now")
+    return found

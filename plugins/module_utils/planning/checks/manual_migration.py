@@ -1,0 +1,102 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Detects and explains a partial or complete manual migration, and chooses its repair.
+
+AtlasDB's document for a manual migration puts the backup into a column in which AtlasDB never looks
+(manual-migration.rst, 0.40.0 to 0.1175.0), so no client starts afterwards. The operator may also have stopped after any
+step.
+"""
+
+from __future__ import annotations
+
+from ...bound import ACTIVE
+from ...refusal import Refusal
+from ..facts import RENAME, REVERSE, TIMELOCK, Course, Service
+
+BACKUP = "backup"
+"""The backup is to be brought to where AtlasDB looks for it, and the rest of the handover done."""
+
+REST = "rest"
+"""The store was invalidated and no client brought to TimeLock: the rest of the handover is to be done."""
+
+MISPLACED = "bound-manual-backup"
+
+DO = "Start nothing. If no client ever ran on TimeLock, repair.yml does the rest of what was begun by hand."
+
+
+def repair_of(service: Service) -> str | None:
+    """The repair needed: BACKUP, REST or None. An unfinished repair keeps its recorded kind.
+
+    A service does not count as half migrated if a run has brought it to TimeLock and no later run took it back. Nor
+    does it if its clients recorded timestamps above the backup, since those came from TimeLock.
+    """
+    store, record = service.store, service.record
+    if service.state is None or not (service.whole or service.request.repair):
+        return None
+    if record.unfinished and record.get("repair"):
+        return record.get("repair")
+    if store["code"] == MISPLACED:
+        return BACKUP
+    if not service.invalidated or store["code"]:
+        return None
+    if any(int(one["number"]) > store["backup"] for one in store["corroboration"]):
+        return None
+    switched = any(node.mode == TIMELOCK for node in service.read)
+    return REST if not switched and service.no_run_switched else None
+
+
+def repairing(service: Service) -> str | None:
+    """The repair needed, if the operator asked for a repair."""
+    return repair_of(service) if service.request.repair else None
+
+
+def manual_migration(service: Service, _course: Course) -> list:
+    """A note on what was done by hand, and refusals if a repair cannot prove that all nodes are gone.
+
+    Only a probe that has seen a node can prove it gone, and no probe sees a node that cannot start.
+    """
+    if service.state is None or not service.whole:
+        return []
+    repair = repair_of(service)
+    explained = _explained(service, repair)
+    # During a way back or a rename, repair.yml repairs nothing, and the refusal says what to do instead.
+    found: list = [explained] if explained and service.record.began not in (REVERSE, RENAME) else []
+    anew = repair == REST and not service.record.unfinished
+    if anew or (repairing(service) == BACKUP and service.store["code"] == MISPLACED):
+        found += not_seen_before(service, [node.name for node in service.nodes if not node.running])
+    return found
+
+
+def not_seen_before(service: Service, names: list) -> list:
+    """A refusal for the stopped nodes ``names``: no probe has seen them run, so none can prove them gone."""
+    if not names:
+        return []
+    found = f"{', '.join(names)} do not run, so the run cannot test that its checks would notice them."
+    do = "Make sure that no process of the service is left anywhere, and say so with timelock_accept_unproven."
+    return [service.request.unless_accepted(Refusal("proof-missing", found, do))]
+
+
+def _explained(service: Service, repair: str | None) -> str | None:
+    """What was done by hand, as a sentence, or None."""
+    store, namespace = service.store, service.namespace
+    if repair == BACKUP and store["code"] == MISPLACED:
+        return (
+            f"migrated by hand, as AtlasDB's document says: that puts the backup, {store['backup']}, where AtlasDB does"
+            " not look, and no node starts on TimeLock. repair.yml brings it there, and does the rest."
+        )
+    if repair == REST:
+        listed = namespace in service.timelock.namespaces
+        known = f"has a namespace {namespace}" if listed else f"has no namespace {namespace}"
+        return (
+            f"invalidated by hand at {store['backup']}, no node is configured for TimeLock, and TimeLock {known}."
+            " repair.yml does the rest."
+        )
+    manual = [one["number"] for one in store["corroboration"] if "0x7472" in one["source"]]
+    if store["state"] == ACTIVE and manual:
+        return (
+            f"a migration by hand was begun: a backup, {manual[0]}, stands in column 0x7472, and the store is active."
+            " Nothing has come of it; migrate.yml does not need it."
+        )
+    return None

@@ -1,0 +1,251 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Checks of each node by itself: whether it was read, runs, and is seen by the probes that are to prove it gone."""
+
+from __future__ import annotations
+
+from typing import Callable
+
+from ...bound import ACTIVE
+from ...node.files.hold import GIVE_BACK
+from ...refusal import Refusal
+from ..ansible_errors import do_for
+from ..facts import EMBEDDED_MODES, HELD, MIGRATE, RENAME, REVERSE, TIMELOCK, Course, Node, Service
+from ..sessions.visibility import blind, sessions_seen
+from .manual_migration import not_seen_before
+from .record_checks import unfinished_other_way
+
+DOWN = "node-unhealthy-before"
+"""The code for a node that was not seen to serve."""
+
+_OF_A_MIGRATION = {REVERSE: ("config-template", "config-tls-missing"), RENAME: ("config-template",)}
+"""The problems with a node's new file for TimeLock that do not matter to another procedure."""
+
+
+def not_ready(service: Service, course: Course, sound: bool) -> list:
+    """Refusals for nodes that cannot take part.
+
+    ``sound`` says whether the store was read and is in order. If not, no refusal advises starting a node.
+    """
+    found = []
+    for node in service.nodes:
+        if not node.look or node.look.get("unreachable") or node.look.get("failed"):
+            found.append(_unread(node))
+            continue
+        objected = _objected(node, course)
+        # Why a file is not on the host says more than that it is not.
+        beside_the_point = ("config-missing",) * bool(objected) + _OF_A_MIGRATION.get(service.request.direction, ())
+        problems = [one for one in node.look["problems"] if one["code"] not in beside_the_point]
+        found += [Refusal(one["code"], f"{node.name}: {one['found']}", one.get("do")) for one in problems] + objected
+        if node.config:
+            found += [] if objected else _unseen(service, node, course, sound)
+            backups = [one for one in node.probe.get("named_instead", []) if one["is_backup"]]
+            found += [Refusal("config-missing", f"{_runs_with(node, one)}.", _WHICH_FILE) for one in backups]
+    return found
+
+
+def _objected(node: Node, course: Course) -> list:
+    """Refusals for what would go wrong when ``node`` is stopped and started."""
+    if node.config and node.name not in course.stop and node.mode != HELD:
+        return []
+    grave = [one for one in node.probe.get("objections", []) if one["is_grave"]]
+    return [Refusal(one["code"], f"{node.name}: {one['found']}", one["do"]) for one in grave]
+
+
+def slips(nodes: list) -> list:
+    """Notes on what looks wrong in the inventory of ``nodes``, and may work all the same."""
+    objections = [
+        f"{node.name}: {one['found']} {one['do'].rstrip('.')}"
+        for node in nodes
+        for one in node.probe.get("objections", [])
+    ]
+    return objections + [
+        f"{_runs_with(node, one)}. Correct the inventory, unless each start makes the one file from the other"
+        for node in nodes
+        for one in node.probe.get("named_instead", [])
+    ]
+
+
+def _runs_with(node: Node, other: dict) -> str:
+    return f"{node.name} runs with {other['named']}, and the inventory names {other['path']}"
+
+
+_WHICH_FILE = "Name the file that the service reads in atlasdb_config_path or atlasdb_runtime_config_path."
+
+
+def _unread(node: Node) -> Refusal:
+    """The refusal that explains why ``node`` was not inspected."""
+    look = node.look
+    if not look:
+        return Refusal("node-unreachable", f"{node.name} was not looked at: this run leaves it out.", _LIMIT)
+    if look.get("code"):
+        return Refusal(look["code"], f"{node.name}: {look['found']}", look["do"])
+    said = look.get("msg", "no reason given").rstrip(".")
+    what = "cannot be reached" if look.get("unreachable") else "could not be looked at"
+    return Refusal("node-unreachable", f"{node.name} {what}: {said}.", do_for(look))
+
+
+_LIMIT = "Run it with all nodes of the service: without --limit, or with the service's group there."
+
+
+def _unseen(service: Service, node: Node, course: Course, sound: bool) -> list:
+    """Refusals where ``node`` does not run, or the probes that are to prove its absence do not see it run."""
+    if node.mode == HELD:
+        rewritten = course.held and not node.probe["hold_intact"] and not node.probe["hold_undone"]
+        found = f"{node.name} is held, and somebody has rewritten its configuration file."
+        return [Refusal("hold-impossible", found, GIVE_BACK)] if rewritten else []
+    stays = node.mode == TIMELOCK and service.request.direction not in (REVERSE, RENAME)
+    if stays or (course.down and not node.running):
+        return []
+    if node.is_down and not service.must_be_healthy:
+        # The stop of a suspended process would run into its timeout, which is an outage for nothing.
+        return [_suspended(node)] if node.process.suspended and not service.record.unfinished else []
+    if _is_starting(service, node):
+        found = f"{node.name} is still starting: its process began {node.up_for:.0f} s ago, and does not serve yet."
+        return [Refusal(DOWN, found, "Wait until it serves, then run the playbook again.")]
+    state, ports = node.probe["manager_state"], node.look["ports"]
+    silent = [str(port) for port in ports if port not in node.process.listening_own]
+    if node.serves_unseen:
+        return [_serves_unseen(node)]
+    if not node.running:
+        return _down(service, node, f"{node.name} does not run: {state}.", sound, _START_IT)
+    if node.process.suspended:
+        return [_suspended(node)]
+    if silent:
+        found = f"{node.name} runs, and its processes do not listen on port {', '.join(silent)}."
+        return [Refusal("probe-blind", found, _WHICH_PORTS)]
+    if node.healthy is False:
+        found = f"{node.name} runs, and is not healthy: {node.probe['health']['detail']}."
+        return _down(service, node, found, sound, _HEAL_IT)
+    return []
+
+
+def never_seen(service: Service, course: Course) -> list:
+    """A refusal for nodes that are down, if no run has seen them before. The run could not prove them gone."""
+    if service.must_be_healthy or service.request.rehearsal or not service.whole or "sessions" not in service.store:
+        return []
+    if unfinished_other_way(service):
+        return []
+    # Only the effect on the bound asks for these proofs. A client's own migration has a stricter check.
+    to_invalidate = service.state == ACTIVE and not service.record.client_may_migrate
+    if not (to_invalidate if service.request.direction == MIGRATE else service.invalidated):
+        return []
+    seen = sessions_seen(service)
+    down = [node for node in service.nodes if node.name in course.stop and node.mode != HELD and node.is_down]
+    return not_seen_before(service, [node.name for node in down if not (node.was_seen and node.name in seen)])
+
+
+def serving_unseen(service: Service, _course: Course) -> list:
+    """Refusals for nodes that would be taken for down, and be started a second time."""
+    return [_serves_unseen(node) for node in service.read if node.serves_unseen]
+
+
+def _serves_unseen(node: Node) -> Refusal:
+    found = f"{node.name} serves, and its service manager shows no process of it: {node.probe['manager_state']}."
+    return Refusal("probe-blind", found, _WHICH_SERVICE)
+
+
+def _is_starting(service: Service, node: Node) -> bool:
+    """Whether ``node`` started a moment ago, and is not yet seen to serve."""
+    if not node.may_be_starting:
+        return False
+    closed = set(node.look["ports"]) - set(node.process.listening_own)
+    return bool(closed) or node.healthy is False or node.name in blind(service)
+
+
+def _suspended(node: Node) -> Refusal:
+    """The refusal for a suspended process, whose stop would run into the timeout."""
+    pids = " ".join(map(str, node.process.suspended))
+    found = f"{node.name} runs, and is suspended: a signal or a debugger has stopped process {pids}."
+    do = f"Find out who did that. On the node, kill -CONT {pids} lets it go on, and kill -KILL {pids} ends it."
+    return Refusal(DOWN, found, do)
+
+
+def _down(service: Service, node: Node, found: str, sound: bool, do: str) -> list:
+    """A refusal for a node that does not serve, with advice that depends on the store's state."""
+    if service.request.is_new:
+        return []
+    if not sound:
+        return [Refusal(DOWN, found, _NOT_YET)]
+    old = node.mode in EMBEDDED_MODES and service.invalidated
+    return [Refusal(DOWN, found, _TAKE_IT_TO_TIMELOCK if old else do)]
+
+
+_WHICH_SERVICE = (
+    "Correct atlasdb_service_manager and atlasdb_service_unit (atlasdb_pid_file, where there is one): they have to name"
+    " what runs."
+)
+_START_IT = (
+    "Bring the node into service first, then plan again. If it does run, correct atlasdb_service_unit or"
+    " atlasdb_pid_file."
+)
+_HEAL_IT = (
+    "Bring the node into service first, then plan again. If it does serve, correct atlasdb_health_url: it must answer"
+    " 200, without a login or a redirect."
+)
+_WHICH_PORTS = "Set atlasdb_service_ports to the ports on which the service listens, or leave it out."
+_NOT_YET = "Do not start it yet. Fix the other refusals first: with a wrong store it could issue old timestamps again."
+_TAKE_IT_TO_TIMELOCK = (
+    "It has its old configuration, and the store is invalidated: stop it if it runs, and do not start it. Then run what"
+    " status.yml names, which takes it to TimeLock."
+)
+
+
+def waiting_to_be_held(service: Service, _course: Course) -> list:
+    """A note on held nodes that have their original file again. The next run holds them again, and stops them."""
+    held = [node for node in service.nodes if node.mode == HELD]
+    names = [node.name for node in held if not node.probe["hold_intact"] and node.probe["hold_undone"]]
+    if not names:
+        return []
+    found = f"{', '.join(names)} is held, and has its file of before again: nothing keeps it down. The next run"
+    return [f"{found} holds it again, and stops it if it runs"]
+
+
+def not_yet_down(service: Service) -> list:
+    """Notes on held nodes whose process has not ended: nothing starts them again once it has."""
+    notes = []
+    for node in service.nodes:
+        if node.mode != HELD or not node.running or not node.probe["hold_intact"]:
+            continue
+        pids = " ".join(str(process["pid"]) for process in node.probe["process"].get("pids", []))
+        then = "it is down as soon as that ends, and stays down"
+        if node.process.suspended:
+            then = f"that is suspended, and ends only after kill -CONT {pids}, or kill -KILL {pids}"
+        notes.append(f"{node.name} is held, and its process {pids} still runs: {then}")
+    return notes
+
+
+def stopped_along(nodes: list) -> list:
+    """Notes on the other services that stop with these ``nodes``, and stay down."""
+    return [
+        f"{unit} stops with the service on {names}, and does not start again by itself: have"
+        " atlasdb_after_start_tasks start it"
+        for unit, names in _where(nodes, lambda node: node.probe.get("stops_along", []))
+    ]
+
+
+def not_carried(nodes: list) -> list:
+    """Notes on what the processes of these ``nodes`` have, and the next ones may lack."""
+    return [
+        f"on {names} the service comes back without {what}, unless its start command sees to that"
+        for what, names in _where(nodes, lambda node: node.probe.get("not_carried", []))
+    ]
+
+
+def unseen_tasks(nodes: list) -> list:
+    """Notes on includes in the task files of these ``nodes`` that could not be checked."""
+    return [
+        f"{include}, which only the run can name on {names}: whether Ansible can load it was not looked at"
+        for include, names in _where(nodes, lambda node: node.look.get("unseen_tasks", []))
+    ]
+
+
+def _where(nodes: list, found_on: Callable[[Node], list]) -> list:
+    """Pairs of a finding and the comma-separated names of the nodes that have it."""
+    found: dict = {}
+    for node in nodes:
+        for one in found_on(node):
+            found.setdefault(one, []).append(node.name)
+    return [(one, ", ".join(names)) for one, names in found.items()]

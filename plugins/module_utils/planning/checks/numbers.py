@@ -1,0 +1,109 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Consistency checks between the numbers of a service."""
+
+from __future__ import annotations
+
+from ...bound import ACTIVE, INVALIDATED
+from ...refusal import Refusal
+from ...stores.interface import PUNCH_TABLE
+from ..facts import Record
+
+
+def issued(backup: int | None, corroboration: list, record: dict | None) -> list:
+    """(source, number) pairs for the timestamps known to be issued, from backup, corroboration and record.
+
+    ``record`` is the record's document.
+    """
+    on_record = ((record or {}).get("numbers") or {}).items()
+    return [
+        ("the backup", backup or 0),
+        *((one["source"], int(one["number"])) for one in corroboration),
+        *((f"'{name}' on record", int(number)) for name, number in on_record),
+    ]
+
+
+def of_left_namespace(corroboration: list, renamed: list) -> list:
+    """The entries of ``corroboration`` that show how far the old namespace has counted.
+
+    Once any node is ``renamed``, the punch table gets timestamps from the new namespace.
+    """
+    return [one for one in corroboration if not (renamed and one["source"] == PUNCH_TABLE)]
+
+
+def witness_above(number: int, corroboration: list, fresh: int | None = None) -> Refusal | None:
+    """A refusal if a store's ``corroboration`` contradicts ``number`` as the largest timestamp issued, or None.
+
+    ``fresh`` is a timestamp just issued by TimeLock, given if clients were on TimeLock already. The punch table must
+    then be below ``fresh`` instead.
+    """
+    for one in corroboration:
+        by_clock, known = one["source"] == PUNCH_TABLE and fresh is not None, int(one["number"])
+        if known > number and not (by_clock and known < fresh):
+            more = f" and TimeLock's fresh timestamp {fresh}" if by_clock else ""
+            return Refusal(
+                "bound-contradicted", f"{one['source']} has the timestamp {known}, above the bound {number}{more}."
+            )
+    return None
+
+
+def contradiction(state: dict, record: dict | None, fresh: int | None = None, lost: bool = False) -> Refusal | None:
+    """Why the bound of ``state`` (a result of timestamp_info) cannot be the largest number issued, or None.
+
+    The store's other numbers and all recorded numbers must be at or below the bound. Timestamps from TimeLock, fresh or
+    in the punch table, may exceed a backup, but not a live bound. There are two exceptions: a node was started to
+    migrate itself and has not, or the store has ``lost`` its invalidation with nodes on TimeLock. Then the punch table
+    must be below ``fresh``, if TimeLock was asked.
+    """
+    number = state["bound"] if state["state"] == ACTIVE else state["backup"]
+    if number is None:
+        return None
+    on_timelock, witnesses = lost or Record(record or {}).client_may_migrate, state["corroboration"]
+    if state["state"] != ACTIVE or (on_timelock and fresh is None):
+        witnesses = [one for one in witnesses if one["source"] != PUNCH_TABLE]
+    wrong = witness_above(number, witnesses, fresh if on_timelock else None)
+    if wrong:
+        return wrong
+    numbers = (record or {}).get("numbers") or {}
+    counted = numbers.values() if state["state"] == ACTIVE else [numbers.get("bound", 0)]
+    on_record = max([0] + [int(value) for value in counted])
+    if numbers and number < on_record:
+        return Refusal(
+            "bound-below-record",
+            f"The store's bound is {number}, but an earlier run has recorded the higher timestamp {on_record}.",
+        )
+    return None
+
+
+def behind(state: dict, record: dict | None, fresh: int, repairing: bool = False) -> Refusal | None:
+    """Why a TimeLock that gave out ``fresh`` cannot serve the store of ``state``, or None.
+
+    TimeLock must be above the backup, the timestamps that clients have recorded since, and its own earlier timestamps.
+    With ``repairing`` it will be fast-forwarded past the backup, so only a number above both the backup and ``fresh``
+    is refused: that number came from another TimeLock. With an active store TimeLock may be new, since it will be
+    fast-forwarded to the bound, which is below no recorded number (``contradiction``).
+    """
+    reached = fresh
+    if state["state"] == INVALIDATED:
+        backup = state["backup"] or 0
+        if fresh <= backup and not repairing:
+            found = (
+                f"TimeLock's fresh timestamp {fresh} is not above {backup}, the bound at which the store was"
+                " invalidated."
+            )
+            return Refusal("timelock-behind-backup", found)
+        reached = max(fresh, backup + 1) if repairing else fresh
+        for source in state["corroboration"]:
+            if reached <= int(source["number"]):
+                found = (
+                    f"{source['source']} has the timestamp {source['number']}, but TimeLock's fresh timestamp is"
+                    f" only {fresh}."
+                )
+                return Refusal("timelock-behind-backup", found)
+    before = int(((record or {}).get("numbers") or {}).get("fresh", 0))
+    if reached <= before and state["state"] != ACTIVE:
+        found = f"TimeLock's fresh timestamp is {fresh}, but it gave an earlier run the timestamp {before}."
+        return Refusal("timelock-behind-backup", found)
+    return None

@@ -1,0 +1,81 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Whether the nodes that a run would start on TimeLock get through to it, by what each node has tried."""
+
+from __future__ import annotations
+
+from ...client_config.versions import parse_version
+from ...node.tls.client_ssl import FAILS, MAY_FAIL, UNCHECKED, Finding
+from ...node.tls.reach import ROUTE_CODE
+from ...refusal import Refusal
+from ..facts import LEFT_ALONE, NOTHING, Course, Node, Service
+
+NOT_CHECKED = "not checked: "
+"""The prefix of a note that the report repeats among what was not checked."""
+
+_SAY_SO = "If a proxy or a hook opens the route, say so in timelock_reach_unchecked: it is then not checked."
+
+
+def nodes_get_through(service: Service, course: Course) -> list[Refusal | str]:
+    """Refusals for nodes whose start is sure to fail. Notes on those whose start may fail, or was not checked."""
+    if course.todo in (NOTHING, LEFT_ALONE):
+        return []
+    names: dict[Finding, list[str]] = {}
+    for node in service.nodes:
+        is_started = node.name in course.stop or not node.serves
+        for finding in _findings(node, service) if is_started else ():
+            names.setdefault(finding, []).append(node.name)
+    return [_told(finding, ", ".join(nodes)) for finding, nodes in names.items()]
+
+
+def _told(finding: Finding, nodes: str) -> Refusal | str:
+    if finding.weight == UNCHECKED:
+        return f"{NOT_CHECKED}on {nodes}, {finding.found}"
+    if finding.weight == FAILS:
+        do = f"{finding.do} {_SAY_SO}" if finding.code == ROUTE_CODE else finding.do
+        return Refusal(finding.code, f"{nodes} would not start: {finding.found}.", do)
+    return f"{nodes} may not get timestamps: {finding.found}. {finding.do}".rstrip(".")
+
+
+def _findings(node: Node, service: Service) -> list[Finding]:
+    reach = node.look.get("reach")
+    if not reach:
+        return []
+    of_stores = [_for_its_client(Finding(**one), node) for one in reach["findings"]]
+    if reach["unchecked"]:
+        said = f"the route to TimeLock and the handshake, by timelock_reach_unchecked ({reach['unchecked']})"
+        return [*map(_unsure, of_stores), Finding(UNCHECKED, "", said)]
+    if service.timelock.refusals:  # the controller has met the cause, and names it
+        return of_stores
+    of_servers = _of_servers(reach["servers"], service.timelock.silent)
+    if not reach["detours"]:
+        return of_stores + of_servers
+    detour = f"the route that the service takes to TimeLock with its {', '.join(reach['detours'])}"
+    return [*of_stores, *map(_unsure, of_servers), Finding(UNCHECKED, "", detour)]
+
+
+def _for_its_client(finding: Finding, node: Node) -> Finding:
+    try:
+        is_sure = parse_version(node.config.get("version", "")) >= parse_version(finding.sure_since)
+    except Refusal:  # no version makes it sure, or the client's is not known
+        return finding
+    return finding._replace(weight=FAILS) if is_sure else finding
+
+
+def _unsure(finding: Finding) -> Finding:
+    return finding._replace(weight=MAY_FAIL) if finding.weight == FAILS else finding
+
+
+def _of_servers(tried: dict, silent: tuple) -> list[Finding]:
+    """One finding for each cause. A client needs only the leader, so nothing is sure while one server may answer."""
+    failed = {url: Finding(**finding) for url, finding in tried.items() if finding}
+    hopeless = len(failed) == len(tried) and all(one.weight == FAILS for one in failed.values())
+    urls: dict[Finding, list[str]] = {}
+    for url, finding in failed.items():
+        # The plan has a note on a server that does not answer the controller either.
+        if hopeless or not any(one.startswith(f"{url} ") for one in silent):
+            urls.setdefault(finding, []).append(url)
+    found = [one._replace(found=f"at {', '.join(where)}: {one.found}") for one, where in urls.items()]
+    return found if hopeless else [_unsure(one) for one in found]

@@ -1,0 +1,178 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Checks of the record: who holds the service, which run is unfinished, and whether the record matches the store."""
+
+from __future__ import annotations
+
+import re
+
+from ...identity import later_identity
+from ...node.files.epoch import SERVER_LIST
+from ...refusal import Refusal
+from ..facts import HELD, MIGRATE, RENAME, REVERSE, Course, Service, accepted
+from .configuration_checks import GIVE_IT_THEIRS
+
+_UNFINISHED = {
+    MIGRATE: ("rename-not-migrated", "A migration of {} began", "Run migrate.yml again, which ends it. Then rename."),
+    REVERSE: ("reverse-unfinished", "The rollback of {} to its embedded timestamps began", None),
+    RENAME: ("rename-unfinished", "A rename of the namespace of {} began", None),
+}
+
+
+def of_another_way(began: str | None, direction: str, name: str) -> Refusal | None:
+    """The refusal of a run in ``direction`` while an unfinished run ``began`` in another direction.
+
+    An unfinished migration may be reversed.
+    """
+    if began in (None, direction) or (began, direction) == (MIGRATE, REVERSE):
+        return None
+    code, found, do = _UNFINISHED[began]
+    return Refusal(code, f"{found.format(name)}, and did not end.", do)
+
+
+def unfinished_other_way(service: Service) -> Refusal | None:
+    """A refusal if a run of another playbook, or a rename to another namespace, is unfinished."""
+    record, request = service.record, service.request
+    if request.direction == RENAME and record.began == RENAME:
+        if record.get("rename_to") == request.rename_to or service.is_to_be_renamed_back:
+            return None
+        found = f"A rename of {service.name} to {record.get('rename_to')} began, and did not end: end that first."
+        return Refusal("rename-unfinished", found)
+    wrong = of_another_way(record.began, request.direction, service.name)
+    if wrong and request.timelock_is_lost:
+        return Refusal(wrong.code, wrong.found, after_a_loss(service))
+    return wrong
+
+
+def after_a_loss(service: Service) -> str | None:
+    """The advice if TimeLock was lost during a rename."""
+    if service.record.began != RENAME:
+        return None
+    return (
+        f"Stop every node of {service.name} first: one that runs takes timestamps as soon as a TimeLock answers. Then "
+        f"bring the namespaces {service.record.get('renamed_from')} and {service.renaming_to}, on a TimeLock at the "
+        "same addresses, restored or new, above every timestamp that either ever gave out, with timelock_fast_forward:"
+        " see 'TimeLock is lost' in the runbook for that number. Then run "
+        f"rename_namespace.yml again, to {service.renaming_to}."
+    )
+
+
+def locked(service: Service, _course: Course) -> list:
+    """A refusal while another run holds the service."""
+    holder = service.holder
+    if holder is None:
+        return []
+    found = (
+        f"The service {service.name} is held by run {holder['run_id']} of {holder['user']} on {holder['host']} since"
+        f" {holder['since']}."
+    )
+    return [Refusal("operator-locked", found)]
+
+
+def same_store(service: Service, course: Course) -> list:
+    """Refusals where the store is not the one that runs have used, or has forgotten them.
+
+    The operator can accept the store by declaring that it has lost nothing.
+    """
+    if service.state is None:
+        return []
+    found = [] if course.held else held_by_no_run(service)
+    refusal = _other_store(service) or forgotten_runs(service)
+    reason = service.request.accept_identity
+    if refusal and reason:
+        return [*found, accepted(reason, refusal)]
+    if refusal and service.done:
+        return [*found, refusal.found]
+    said = refusal and refusal.code in [one.code for one in found]
+    return [*found, refusal] if refusal and not said else found
+
+
+def held_by_no_run(service: Service) -> list:
+    """Refusals for held nodes that no unfinished run would resume.
+
+    A node held by the recorded run, or an earlier one, was missing when that run ended.
+    """
+    refusals = []
+    for node in service.read:
+        if node.mode != HELD:
+            continue
+        held = f"{node.name} is held by run {node.probe['hold']['run_id']}"
+        if 0 < node.obeyed_epoch <= service.record.epoch:
+            do = _GO_ON if node.probe["hold"].get("playbook") == SERVER_LIST else GIVE_IT_THEIRS
+            refusals.append(Refusal("config-nodes-disagree", f"{held}, which has ended without this node.", do))
+        else:
+            refusals.append(Refusal("kvs-identity", f"{held}, but the store has no record of that run."))
+    return refusals
+
+
+_GO_ON = f"Run {SERVER_LIST} again, which gives it the new list and starts it."
+
+
+def _other_store(service: Service) -> Refusal | None:
+    """A run that did not finish has written down which key-value service it began with."""
+    if not service.record.unfinished:
+        return None
+    try:
+        later_identity(service.record.get("identity"), service.store["identity"])
+    except Refusal as refusal:
+        return refusal
+    return None
+
+
+def forgotten_runs(service: Service) -> Refusal | None:
+    """A refusal where a node has obeyed a run that the record does not know.
+
+    The record has lost writes or was restored from an older copy of the store, and the same may be true of the bound.
+    """
+    on_record = service.record.epoch
+    obeyed = {node.name: node.obeyed_epoch for node in service.read}
+    ahead = [name for name, epoch in obeyed.items() if epoch > on_record]
+    if not ahead:
+        return None
+    found = (
+        f"{', '.join(ahead)} obeyed a run with epoch {max(obeyed.values())}, and the store knows of "
+        f"{f'none after epoch {on_record}' if on_record else 'none'}: the store has lost writes, or is an "
+        "older copy."
+    )
+    return Refusal("kvs-identity", found)
+
+
+def same_group(service: Service, _course: Course) -> list:
+    """A refusal where an unfinished run knows other nodes than the inventory.
+
+    Nodes may be missing once the run has invalidated the store: all were down by then, and a returning node cannot
+    serve with its old configuration. At any other time a missing node may be running, unless the operator names it as
+    gone.
+    """
+    if service.state is None or not service.record.unfinished:
+        return []
+    before, now = service.record.get("nodes"), service.names
+    if sorted(before) == sorted(now):
+        return []
+    gone = [name for name in before if name not in now]
+    only_gone = len(gone) + len(now) == len(before)
+    at_ts = service.invalidated and service.record.is_ts(service.store["backup"])
+    if at_ts and service.request.direction == MIGRATE and only_gone:
+        return [
+            f"{', '.join(gone)}: on record, and not in the group any more. It was down when the store was "
+            "invalidated; should it come back, put it into the group again and run migrate.yml before it starts"
+        ]
+    reason = service.request.accept_unproven or ""
+    if only_gone and _names_each(reason, gone):
+        found = (
+            f"{', '.join(gone)}: on record, and not in the group any more. Should it come back, it must not start "
+            "before its configuration is that of the others"
+        )
+        return [accepted(reason, Refusal("inventory-changed", found))]
+    found = (
+        f"The unfinished run began with {', '.join(before)}. The service's group in the inventory now has"
+        f" {', '.join(now)}."
+    )
+    return [Refusal("inventory-changed", found)]
+
+
+def _names_each(reason: str, names: list) -> bool:
+    """Whether the operator's ``reason`` names every node. A reason given for something else does not cover them."""
+    return all(re.search(rf"(?<![\w.-]){re.escape(name)}(?![\w-]|\.\w)", reason) for name in names)

@@ -1,0 +1,60 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Services that have blocks of their own in one runtime file.
+
+Each stages the whole file, made from what it finds at its turn. So they move one after the other.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Mapping, Sequence
+
+from ..facts import config_of
+
+
+def sharing(services: Mapping[str, list]) -> dict[str, dict]:
+    """The keys of each service's plan that tell of shared files. ``services`` are their nodes by name.
+
+    ``shares_with``: the services with another block in a runtime file of its nodes. ``own_digests``: as ``digests``,
+    but without those blocks and a template's comments. ``from_template``: whether every node has a template.
+    """
+    readers = defaultdict(list)
+    for name, nodes in services.items():
+        for node in filter(config_of, nodes):
+            if same := (node["look"].get("probe") or {}).get("same_runtime_file"):
+                readers[same].append((name, config_of(node).get("runtime_root")))
+    others: dict[str, set[str]] = defaultdict(set)
+    for found in readers.values():
+        for name, block in found:
+            others[name] |= {other for other, its_block in found if other != name and its_block != block}
+    return {
+        name: {
+            "shares_with": sorted(others[name]),
+            "own_digests": {node["name"]: (config_of(node) or {}).get("own_digest") for node in nodes},
+            "from_template": all(config_of(node).get("from_template") for node in nodes),
+        }
+        for name, nodes in services.items()
+    }
+
+
+def apart(plans: Mapping[str, Mapping], sizes: Sequence[int]) -> list[list[str]]:
+    """The names of ``plans`` in rounds of these ``sizes``, of which the last holds for all later ones.
+
+    A service that shares a file with one of its round waits for a later round.
+    """
+    rounds: list[list[str]] = []
+    waiting = list(plans)
+    while waiting:
+        size = sizes[min(len(rounds), len(sizes) - 1)]
+        taken: dict[str, None] = {}
+        for name in waiting:
+            if len(taken) == size:
+                break
+            if not any(other in taken for other in plans[name].get("shares_with", ())):
+                taken[name] = None
+        rounds.append(list(taken))
+        waiting = [name for name in waiting if name not in taken]
+    return rounds

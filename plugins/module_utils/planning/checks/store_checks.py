@@ -1,0 +1,153 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Checks of the store: whether it was read, is in a usable state, and holds a bound that nothing contradicts."""
+
+from __future__ import annotations
+
+from ...bound import ACTIVE
+from ...printable import printable
+from ...refusal import Refusal
+from ...stores.interface import THE_STORE, WAY_BACK, Finding
+from ..facts import MIGRATE, RENAME, REVERSE, Course, Service
+from .manual_migration import MISPLACED, repairing
+from .numbers import contradiction
+from .record_checks import unfinished_other_way
+
+
+def unreadable(service: Service, _course: Course) -> list:
+    """Why the store could not be read."""
+    return [service.store["refusal"]] if "refusal" in service.store else []
+
+
+def usable(service: Service, _course: Course) -> list:
+    """A refusal for a state of the store that no run can begin with, or that another playbook has left."""
+    if service.state is None:
+        return []
+    going_back = service.request.direction == REVERSE and service.record.began == REVERSE
+    if going_back and service.store.get("guarded"):
+        return []
+    found = unfinished_other_way(service) or odd_state(service)
+    return [found] if found else []
+
+
+def odd_state(service: Service) -> Refusal | None:
+    """A refusal for the store's state alone."""
+    code = service.store.get("code")
+    if not code or (repairing(service) and code == MISPLACED) or service.began_on_timelock:
+        return None
+    reason, began = service.store["reason"], service.record.began
+    if code == MISPLACED and began in (REVERSE, RENAME):
+        return Refusal(code, reason, _BRING_IT_BACK)
+    taken_back = service.store.get("guarded") and not began and not service.on_timelock
+    return Refusal(code, reason, _OPEN_IT if taken_back else None)
+
+
+_BRING_IT_BACK = (
+    "Start nothing. repair.yml cannot move the backup during a rollback or a rename. Move it by hand, as 'A number is"
+    " to be written by hand' in the runbook says. Then run what status.yml names."
+)
+_OPEN_IT = (
+    "Somebody rolled the service back by hand, and left the backup. Its embedded timestamps go on from the live bound,"
+    " but nothing migrates it. 'A number is to be written by hand' in the runbook says how to remove the backup."
+)
+
+
+def never_held_a_bound(service: Service, _course: Course) -> list:
+    """A note on a service that began on TimeLock."""
+    return ["its store never held a bound: it began on TimeLock"] if service.began_on_timelock else []
+
+
+def taken_back_by_hand(service: Service, _course: Course) -> list:
+    """A refusal or a note if the record has the service on TimeLock, but the store is active and no node is there.
+
+    A bound made live by hand must be above all timestamps that TimeLock issued, and only TimeLock knows those.
+    """
+    on_record = service.record.get("outcome") and not service.record.left_embedded
+    if service.state != ACTIVE or not on_record or service.record.unfinished or service.on_timelock:
+        return []
+    bound, fresh = service.store["bound"], service.fresh_timestamp
+    if fresh is None or fresh <= bound:
+        return [_TAKEN_BACK]
+    found = (
+        f"The service {service.name} was on TimeLock, and its store is active again with the bound {bound}. That is"
+        f" below TimeLock's fresh timestamp {fresh}."
+    )
+    return [Refusal("bound-contradicted", found, _RAISE_IT)]
+
+
+_TAKEN_BACK = (
+    "on record it is on TimeLock, and somebody has rolled it back since, by hand: nobody here knows whether its bound"
+    " was brought above all that TimeLock gave out (see 'Back to embedded timestamps' in the runbook)"
+)
+_RAISE_IT = (
+    "Stop every node now: they issue timestamps that TimeLock has issued. Then raise the bound above them: see 'Back to"
+    " embedded timestamps' in the runbook."
+)
+
+
+def rights(service: Service, course: Course) -> list:
+    """A refusal where the login may not do what the run would do."""
+    missing = service.store.get("missing_rights")
+    if not missing or not course.changes_store:
+        return []
+    return [
+        Refusal("kvs-denied", "The login lacks rights.", f"As a database administrator, run: {'; '.join(missing)}.")
+    ]
+
+
+def record_at_risk(service: Service, course: Course) -> list:
+    """A refusal if the record could be lost while the service's data survives.
+
+    It is only a note if a run is unfinished, and on the way back: neither can wait for a repair of the keyspace.
+    """
+    risk = service.store.get("record_at_risk")
+    if not risk or not course.changes_store:
+        return []
+    is_urgent = service.record.unfinished or service.request.direction == REVERSE
+    return [f"{risk['found']} {risk['do']}" if is_urgent else Refusal("kvs-record-at-risk", **risk)]
+
+
+def replication(service: Service, course: Course) -> list:
+    """Refusals and notes on standbys and subscribers.
+
+    What hinders a way back is a note to a migration, which may need one. It is a note to the way back of an unfinished
+    run too: its nodes may be down, and a subscriber goes on whenever it gets what it lacks.
+    """
+    said: list = []
+    direction, takes_lock = service.request.direction, course.changes_store or bool(course.turns)
+    for finding in (Finding(**one) for one in service.store.get("replication") or []):
+        of_way_back = finding.concerns == WAY_BACK
+        concerned = takes_lock and (not of_way_back or direction in (MIGRATE, REVERSE))
+        deferred = of_way_back and (direction == MIGRATE or service.record.unfinished)
+        if concerned and finding.code and not deferred:
+            said.append(Refusal(finding.code, finding.found, finding.do))
+        elif concerned or finding.concerns == THE_STORE:
+            before = "a failed start rolls back by itself, so see to this first. " if direction == MIGRATE else ""
+            said.append(printable(f"{before if of_way_back else ''}{finding.found} {finding.do}"))
+    return said
+
+
+def rollback_needs(service: Service) -> list:
+    """What an administrator must do so that the store's replication bears a rollback, in sentences."""
+    findings = (Finding(**one) for one in service.store.get("replication") or [])
+    return [printable(f"{one.found} {one.do}") for one in findings if one.concerns == WAY_BACK]
+
+
+def contradicted(service: Service, _course: Course) -> list:
+    """A refusal if another known number is above the bound.
+
+    A store restored to an older state is allowed if the nodes are on TimeLock, since it does not affect them.
+    """
+    if service.state is None:
+        return []
+    # A guarded bound outside a way back is live, so it must not be below any known number.
+    live = {"state": ACTIVE} if service.store.get("guarded") and service.record.began != REVERSE else {}
+    store, document = {**service.store, **live}, dict(service.record.document)
+    wrong = contradiction(store, document, service.fresh_timestamp, service.lost_its_invalidation)
+    if wrong is None:
+        return []
+    if wrong.code == "bound-below-record" and (service.done or service.record.began == RENAME):
+        return [f"{wrong.found} The store was put back to an older state; its nodes are on TimeLock."]
+    return [wrong]

@@ -1,0 +1,66 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Has a node try TimeLock with the settings that it would start with.
+
+The node is asked before its files are parsed, so it tries the inventory's settings. Only a node that keeps a file with
+other settings is asked a second time.
+"""
+
+from __future__ import annotations
+
+import json
+from typing import Callable
+
+from ..client_config.connection import connection_of
+from ..client_config.node_facts import NodeConfig
+from ..client_config.reading import TIMELOCK
+from ..operations.client_config_info import CONFIG
+from ..refusal import Refusal
+from ..timelock.servers import parse_servers
+from .facts import Node
+
+
+def first_question(params: dict) -> dict | None:
+    """The option ``timelock`` of node_info for the ``params`` of client_config_info; None if nothing is to be tried."""
+    if not params["reach"] or not params["timelock"] or params["reverse"] or params["rename_to"]:
+        return None
+    ssl = {key: value for key, value in params["timelock"]["ssl"].items() if value}
+    return _question(params, params["timelock"]["servers"], ssl)
+
+
+def _question(params: dict, servers: list[str], ssl: dict[str, str]) -> dict | None:
+    try:
+        parse_servers(servers)
+    except Refusal:  # the plan refuses such a list
+        return None
+    return {"servers": servers, "ssl_json": json.dumps(ssl, sort_keys=True), "connect": not params["reach_unchecked"]}
+
+
+def reach_of(params: dict, look: dict, rendered: str | None, ask: Callable[[dict], dict | None]) -> dict | None:
+    """The result ``reach`` of client_config_info.
+
+    ``look`` is the rest of that result, and ``rendered`` as in NodeConfig. ``ask`` puts another question to the node.
+    """
+    answer, config = look["probe"].get("reach"), look["config"]
+    if answer is None or config is None or look["problems"]:
+        return None
+    node = NodeConfig({**look["probe"], **look["content"]}, {key: params[key] for key in CONFIG})
+    is_corrected = bool(look["anew"] and look["anew"]["changed"])
+    keeps_settings = config["shared"]["mode"] == TIMELOCK and (params["new_list"] or not is_corrected)
+    install = node.install if keeps_settings or rendered is None else rendered
+    try:
+        own = connection_of(install or "", node.runtime, params["config_root"], params["runtime_config_root"])
+    except Refusal:
+        return None
+    if keeps_settings and own is not None:
+        servers = (params if params["new_list"] else config)["timelock"]["servers"]
+        question = _question(params, servers, own.ssl)
+        if question != first_question(params):
+            may_start = params["new_list"] or not Node.of({"name": "", "look": look}).up
+            answer = ask(question) if question and own.ssl and may_start else None
+    if answer is None:
+        return None
+    detours = [*answer["detours"], *(["proxyConfiguration"] if own is not None and own.has_proxy else [])]
+    return {**answer, "detours": detours, "unchecked": params["reach_unchecked"] or None}

@@ -1,0 +1,105 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The last lines of a failed run: for each failed service its state, the cause, and what to type."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Callable, List, NamedTuple
+
+from ...printable import printable
+from ..node_state import SERVING, availability, in_words, some_of, states_of
+from .instructions import STATUS, Instruction, causes, instructions, remedy, shortened
+from .status import status_of
+
+ToType = Callable[[str, str], List[str]]
+"""Gives two lines for a playbook and a purpose: one that begins with the purpose, and the command."""
+
+LINES = 21
+"""A terminal has 24 lines, of which the report's path and the prompt need some."""
+
+_COMMANDS = 6
+"""Only nodes that are started by hand, each in its own way, have more. status.yml lists them all."""
+
+
+def untyped(do: str, purpose: str) -> list[str]:
+    """The default for callers that do not know how the playbook was invoked."""
+    return [f"{purpose}, type:", do]
+
+
+class Failed(NamedTuple):
+    """A service that has not gone its way. ``details`` are the lines between its headline and its commands."""
+
+    service: str
+    headline: str
+    details: Sequence[str]
+    instructions: Sequence[Instruction]
+    urgency: int
+    """2 unless all its nodes are known to serve, 1 if they do, and 0 if nothing is wrong with it."""
+
+    @classmethod
+    def of(
+        cls, name: str, result: str, failures: Sequence[Mapping[str, str]], needs: Sequence[str],
+        now: dict | None, own_playbook: str | None,
+    ) -> Failed:  # fmt: skip
+        """``result`` is a sentence on what the run did, and ``needs`` are what is left for an administrator.
+
+        ``now`` is the last reading, if there is one. ``own_playbook`` is given if the store's record does not know what
+        this run was to do, so that it can be tried again.
+        """
+        details = [f"Cause ({one['code']}): {shortened(one['found'])}" for one in failures]
+        if now is None:
+            unread = [Instruction("To see where it is", STATUS)]
+            return cls(name, f"{name} could not be read at the end. {result}", details, unread, 2)
+        states, status = states_of(now), status_of(now)
+        state, first = availability(states), status["first"]
+        is_up = all(one.state == SERVING for one in states.values())
+        details = [f"Nodes: {in_words(states)}.", *details] if not is_up else details
+        # A node's own failure has its cause already.
+        said = " ".join(one["found"] for one in failures)
+        details += [f"Log of {line}" for line in causes(states) if line.partition(":")[0] not in said][:1]
+        if own_playbook and is_up and not (now["resuming"] or status["alarming"]):
+            first, typed = None, [Instruction("When that is fixed", own_playbook)]
+        else:
+            typed = instructions(status, after_failure=bool(failures))
+        first = None if status["start"] else first
+        if first and first["code"] not in [one["code"] for one in failures]:
+            details.append(f"In the way ({first['code']}): {shortened(first['found'])}")
+        advice = remedy(first["do"] if first else failures[0]["do"] if failures else "")
+        details += [*([f"To do: {advice}"] if advice else []), *(f"Also: {need}" for need in needs)]
+        headline = f"{name} is {state}." if state else f"It is not known whether {name} is up."
+        return cls(name, f"{headline} {result}", details, typed, 2 if not is_up else 1 if failures else 0)
+
+
+def lines_of(failed: Failed, to_type: ToType) -> list[str]:
+    """The lines on one service. A command has a line of its own, so that it can be copied."""
+    lines = [failed.headline, *(f"  {line}" for line in failed.details)]
+    # A service that only waits for another one has no command of its own.
+    for purpose, do in failed.instructions[:_COMMANDS] if failed.urgency else ():
+        when, command = to_type(do, purpose)
+        lines += [f"  {when}", f"    {command}"]
+    return [printable(line) for line in lines]
+
+
+def last_screen(failed: Sequence[Failed], to_type: ToType) -> list[str]:
+    """As many services as fit, those that are down first; and how many others there are."""
+    waiting = [one for one in failed if not one.urgency]
+    wrong = sorted((one for one in failed if one.urgency), key=lambda one: -one.urgency)
+    if not wrong:
+        wrong, waiting = waiting[:1], waiting[1:]
+    lines: list[str] = []
+    shown = 0
+    for block in (lines_of(one, to_type) for one in wrong):
+        if shown and len(lines) + len(block) > LINES - 2:
+            break
+        lines, shown = lines + block, shown + 1
+    counts = [f"Not begun: {some_of([one.service for one in waiting])}."] if waiting else []
+    if shown < len(wrong):
+        down = sum(one.urgency == 2 for one in wrong)
+        counts.append(
+            f"{len(wrong)} services have failed, and {down} of them are not wholly up. Read on in the report, or in"
+            f" {STATUS}, for {some_of([one.service for one in wrong[shown:]])}."
+        )
+    return [*map(printable, counts), *lines]

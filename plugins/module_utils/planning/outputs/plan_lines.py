@@ -1,0 +1,73 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The plan of a fleet as a run prints it."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any
+
+from ...printable import printable
+from ..facts import MIGRATE, MOVES, REFUSED
+from ..fleet import table
+
+
+def shown_table(plan: Mapping[str, Any]) -> list[str]:
+    """The plan's table. If the fleet as a whole is refused, no service would move."""
+    if not plan["refusals"]:
+        return list(plan["table"])
+    services = {
+        name: {**one, "todo": REFUSED} if one["todo"] in MOVES else one for name, one in plan["services"].items()
+    }
+    rows = len(services) + 1
+    return [*map(printable, table(services)[:rows]), *plan["table"][rows:]]
+
+
+def hook_warnings(nodes: Sequence[Mapping], services: Mapping[str, Mapping]) -> list[str]:
+    """A line for each task of a hook that may fail, on the nodes of the ``services`` that would move."""
+    where = defaultdict(list)
+    for node in nodes:
+        if services.get(node["service"], {}).get("todo") in MOVES:
+            for warning in (node["look"] or {}).get("hook_warnings", []):
+                where[warning].append(node["name"])
+    return [printable(f"Warning: a hook may fail on {', '.join(names)}: {one}.") for one, names in where.items()]
+
+
+def plan_lines(
+    plan: Mapping[str, Any],
+    *,
+    at_once: int,
+    widest: int,
+    forks: int,
+    validate_certs: bool,
+    is_applied: bool,
+    with_diff: bool,
+    to_type: Callable[[str, str], list[str]],
+) -> list[str]:
+    """``at_once`` and ``widest`` are as in ``waves``. ``is_applied``: whether this run goes on to do what it shows."""
+    lines, services = list(plan["table"]), plan["services"]
+    if at_once > 1:
+        lines.append(f"Each service goes through its steps by itself, {at_once} at a time.")
+    lines += [*plan["expected"]["lines"], *plan["rehearsal_lines"]]
+    if widest > forks:
+        lines.append(
+            f"Warning: the largest wave has {widest} nodes, and Ansible has {forks} forks: its nodes stop and start one"
+            " after another, which makes the outage longer. Use --forks."
+        )
+    unverified = [] if validate_certs else ["TimeLock"]
+    unverified += [f"the store of {name}" for name, service in services.items() if service["trust"] == "off"]
+    if unverified:
+        lines.append(
+            f"Warning: certificates are not verified of {', '.join(unverified)} (timelock_validate_certs, and"
+            " validate_certs of a store): whoever answers there is believed."
+        )
+    if not (is_applied or plan["refused"]) and any(service["todo"] == MIGRATE for service in services.values()):
+        lines += to_type("migrate.yml", "To migrate")
+    if with_diff:
+        lines += plan["diff_lines"]
+    if plan["left_out"]:
+        lines += [f"{', '.join(plan['left_out'])} left out:", *plan["reasons"]]
+    return lines

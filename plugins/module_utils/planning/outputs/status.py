@@ -1,0 +1,267 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The current state of every service, from what the plan has read, and the command to run next."""
+
+from __future__ import annotations
+
+from typing import Callable, Mapping, Optional
+
+from ...bound import ACTIVE, INVALIDATED
+from ...printable import printable
+from ..checks.node_checks import DOWN
+from ..facts import EMBEDDED_MODES, NEW, OF_TIMELOCK, RENAME, REVERSE
+from ..next_command import Next
+from ..node_state import DOWN as IS_DOWN
+from ..node_state import NOT_SERVING, in_words, states_of
+from ..sessions.spare_poolers import UNNAMED
+from .instructions import STATUS, causes, instructions
+
+MUST_NOT_BE = (
+    "timestamps-went-back",
+    "store-reactivated", "config-mixed-active", "timelock-behind-backup", "bound-below-record", "bound-contradicted",
+    "config-rewritten", "config-drifted", "config-other-timelock", "node-on-old-service",
+)  # fmt: skip
+"""Codes of states that must never occur, beyond blocking a handover. The status points to the first one found."""
+
+UNSEEN = ("inventory-service-unnamed", "inventory-empty")
+"""Fleet refusals that mean nodes are missing from the status. The second counts only if no service is listed."""
+
+ELSEWHERE = "config-other-timelock"
+"""This code is no alarm if both server lists name the same cluster."""
+
+BEHIND = "timelock-behind-backup"
+"""This code is no alarm if no client uses TimeLock, and the store was invalidated by hand or is on its way back from a
+lost TimeLock.
+"""
+
+DIFFERENT = "config-nodes-disagree"
+"""This code means that only the store named by one of the nodes was inspected."""
+
+VANISHED = ("bound-absent", "bound-ambiguous")
+"""These codes are an alarm if a node still serves: at its next start it would treat an empty store as new, or read an
+old number.
+"""
+
+YES, NO, BETWEEN, UNKNOWN = "yes", "no", "in between", "?"
+NOT_CHECKED = "not checked"
+BY_OTHERS = "none: its own migration, or by hand"
+
+_COLUMNS = {
+    "STATE": "state", "CONFIGURATION": "configuration", "STORE": "store", "TIMELOCK": "timelock", "AGREE": "agree",
+    "UP": "up", "LOCK": "lock", "LAST RUN": "last_run", "DO": "do",
+}  # fmt: skip
+
+
+CommandFor = Callable[[str], Optional[str]]
+"""Gives the command to type for a ``do`` that names a playbook, and None for any other."""
+
+
+def no_command(_do: str) -> str | None:
+    """The default for callers that do not know how the playbook was invoked."""
+    return None
+
+
+def fleet_status(plan: dict, command_for: CommandFor = no_command) -> dict:
+    """The status: ``lines`` of text, ``services`` by name, and ``alarming`` (service names, and codes from UNSEEN).
+
+    The lines show the ``command`` to type, if ``command_for`` gives one.
+
+    Each service has ``state`` and ``do``; its mode by ``configuration`` and by ``store``; ``timelock``, the counter of
+    its namespace or why it is unknown; whether these ``agree``; how many nodes are ``up``; ``lock``; ``last_run``; the
+    ``codes`` of its findings, and whether they are ``alarming``; and the keys of its way out, as status_of has them.
+    """
+    services = {name: status_of(service) for name, service in plan["services"].items()}
+    for now in services.values():
+        now["command"] = command_for(now["do"])
+    rows = [("SERVICE", *_COLUMNS)]
+    shown = {name: _shown(now) for name, now in services.items()}
+    for name in (name for name, service in plan["services"].items() if service.get("down")):
+        shown[name]["state"] += ", down"
+    rows += [(name, *(now[key] for key in _COLUMNS.values())) for name, now in shown.items()]
+    widths = [max(len(row[column]) for row in rows) for column in range(len(rows[0]))]
+    lines = ["  ".join(cell.ljust(width) for cell, width in zip(row, widths)).rstrip() for row in rows]
+    lines += [refusal["msg"] for refusal in plan["refusals"]]
+    for name, service in plan["services"].items():
+        lines += [f"{name}: {refusal['msg']}" for refusal in _findings(service)]
+        lines += [f"{name}: {line}" for line in trouble(service, services[name], command_for)]
+    lines += note_lines(plan["services"])
+    unseen = UNSEEN if not services else UNSEEN[:1]
+    alarming = [code for code in unseen if code in [refusal["code"] for refusal in plan["refusals"]]]
+    alarming += [name for name in services if services[name]["alarming"]]
+    return {"lines": [printable(line) for line in lines], "services": services, "alarming": alarming}
+
+
+def _shown(now: dict) -> dict:
+    """A service's row. The JSON keeps the value that scripts know."""
+    state = "rolling back" if now["state"] == _ROLLING_BACK else now["state"]
+    return {**now, "state": state, "do": now["command"] or now["do"]}
+
+
+_ROLLING_BACK = "on the way back"
+
+
+def _next(service: dict) -> Next:
+    """The plan in the journal of an earlier release has no next command."""
+    return Next(**service.get("next", {"do": STATUS}))
+
+
+def _findings(service: dict) -> list:
+    """What is wrong with a service. That a migration would be refused does not matter while another run is to go on."""
+    own = [one for one in service["refusals"] if not service["resuming"] or _must_not_be(one["code"], service)]
+    return list({one["msg"]: one for one in (*own, *_next(service).refusals, *service["drifted"])}.values())
+
+
+def trouble(service: dict, now: dict, command_for: CommandFor) -> list:
+    """Lines on a service that is not simply up: its nodes, why they do not serve, and what to type.
+
+    ``now`` is the result of status_of.
+    """
+    states, held = states_of(service), service.get("held_since")
+    is_amiss = service["resuming"] or any(one.state in (IS_DOWN, NOT_SERVING) for one in states.values())
+    if service["todo"] == NEW or not (is_amiss or now["again"]):
+        return []
+    lines = [f"{in_words(states)}.", *causes(states)] if is_amiss else []
+    lines += [f"down since {min(held.values())}."] if held and service.get("down") else []
+    typed = [(one.purpose, command_for(one.do) or one.do) for one in instructions(now, after_failure=False)]
+    return lines + [f"{purpose}, type: {command}" for purpose, command in typed]
+
+
+def note_lines(services: Mapping) -> list:
+    """The notes on each service, as lines of text. Those that are true of all appear only once."""
+    notes = [(name, note) for name, service in services.items() for note in service["notes"]]
+    of_timelock = dict.fromkeys(note for _name, note in notes if note.startswith(OF_TIMELOCK) or note == UNNAMED)
+    return [f"{name}: note: {note}" for name, note in notes if note not in of_timelock] + list(of_timelock)
+
+
+def status_of(service: dict) -> dict:
+    """The status of a service, from its plan. The verdict of a run and ``status.yml`` both say what this says.
+
+    Its way out is ``first``, the refusal to fix, if any; ``then``, the playbook to run; ``otherwise``, the one for a
+    cause that cannot be fixed; ``again``, what the last run has tried in vain; ``start``, the commands by hand.
+    """
+    codes = [refusal["code"] for refusal in service["refusals"] + service["drifted"]]
+    wrong = [code for code in (*MUST_NOT_BE, *VANISHED) if code in codes and _must_not_be(code, service)]
+    record = service["record"] or {}
+    holder = record.get("holder")
+    state, way_out = _state(service, wrong, codes), _way_out(service, wrong)
+    up = list(service["up"].values())
+    unread = service["store"] is None and not record
+    no_lock = UNKNOWN if unread else "free"
+    return {
+        "state": state,
+        "do": _do(service, way_out),
+        **way_out,
+        "nodes": {node: one.state for node, one in states_of(service).items()},
+        "configuration": _configuration(service),
+        "store": _store(service),
+        "timelock": _counter(service),
+        "agree": NO if wrong else _agree(service, codes),
+        "up": UNKNOWN if None in up else f"{sum(up)}/{len(up)}",
+        "lock": f"run {holder['run_id']}, {holder['user']}@{holder['host']}, {holder['since']}" if holder else no_lock,
+        "last_run": UNKNOWN if unread else _last_run(record, state),
+        "alarming": bool(wrong),
+        "codes": codes,
+    }
+
+
+def _must_not_be(code: str, service: dict) -> bool:
+    if code in VANISHED:
+        serving = any(service["up"][node] and mode in EMBEDDED_MODES for node, mode in service["modes"].items())
+        return serving and not service["live"]
+    if code == ELSEWHERE:
+        return service["on_another_timelock"]
+    if code == BEHIND:
+        return service["uses_timelock"] or not (service["repair"] or _comes_from_a_lost_timelock(service))
+    return code in MUST_NOT_BE
+
+
+def _comes_from_a_lost_timelock(service: dict) -> bool:
+    """Whether an unfinished way back has recorded a substitute for TimeLock's highest timestamp."""
+    return service["resuming"] and bool(service["record"].get("highest_issued"))
+
+
+def _state(service: dict, wrong: list, codes: list) -> str:
+    if wrong:
+        return "wrong"
+    if service["resuming"]:
+        return {REVERSE: _ROLLING_BACK, RENAME: "being renamed"}.get(service["record"].get("direction"), "unfinished")
+    if service["repair"]:
+        return "by hand"
+    if service["migrated"] and not codes:
+        return "migrated"
+    if service["todo"] == NEW:
+        return "new"
+    if service["store"] == ACTIVE and set(service["modes"].values()) <= set(EMBEDDED_MODES):
+        return "embedded"
+    return "invalidated" if service["store"] == INVALIDATED else "unclear"
+
+
+def _way_out(service: dict, wrong: list) -> dict:
+    """What must never be comes first. A node that is down comes last: the rest decides whether it may be started."""
+    step = _next(service)
+    alarms = [one for code in wrong for one in service["refusals"] + service["drifted"] if one["code"] == code]
+    refusals = step.refusals if step.do else service["refusals"] + service["drifted"]
+    first = next(iter([*alarms, *sorted(refusals, key=lambda refusal: refusal["code"] == DOWN)]), None)
+    # What follows such a state depends on how it is fixed.
+    is_open = bool(alarms and step.refusals)
+    # The way back from a TimeLock that has lost its data is the rollback without it.
+    may_go_back = all(alarm["code"] == "timelock-behind-backup" for alarm in alarms)
+    return {
+        "first": first and {key: first[key] for key in ("code", "found", "do")},
+        "then": None if is_open else step.do,
+        "otherwise": step.otherwise if may_go_back else None,
+        "again": step.again,
+        "start": {} if alarms else {node: service["start_commands"][node] for node in step.start},
+    }
+
+
+def _do(service: dict, way_out: dict) -> str:
+    if way_out["first"]:
+        return f"see {way_out['first']['code']}"
+    if service["todo"] == NEW:
+        return "configure it for TimeLock before its first start"
+    return way_out["then"] or "nothing"
+
+
+def _configuration(service: dict) -> str:
+    modes = [mode or UNKNOWN for mode in service["modes"].values()]
+    return ", ".join(f"{modes.count(mode)} {mode}" for mode in dict.fromkeys(modes))
+
+
+def _store(service: dict) -> str:
+    number = service["bound"] if service["bound"] is not None else service["backup"]
+    state = service["store"] or UNKNOWN
+    return state if number is None else f"{state} {number}"
+
+
+def _counter(service: dict) -> str:
+    """The namespace's fresh timestamp. If none was taken, the counter is unknown and the text says why."""
+    if service["fresh_timestamp"] is not None:
+        return str(service["fresh_timestamp"])
+    return {"free": "no namespace", "listed": NOT_CHECKED}.get(service["timelock"], service["timelock"])
+
+
+def _agree(service: dict, codes: list) -> str:
+    """Whether configurations, store and TimeLock agree on the timestamp source."""
+    modes = set(service["modes"].values())
+    if service["resuming"]:
+        return BETWEEN
+    if None in modes or service["store"] not in (ACTIVE, INVALIDATED) or service["timelock"] == "unusable":
+        return UNKNOWN
+    embedded = service["store"] == ACTIVE
+    if not modes <= (set(EMBEDDED_MODES) if embedded else {"timelock"}) or BEHIND in codes:
+        return NO
+    if DIFFERENT in codes:
+        return UNKNOWN
+    return YES if embedded or service["fresh_timestamp"] is not None else f"{YES}, TimeLock {NOT_CHECKED}"
+
+
+def _last_run(record: dict, state: str) -> str:
+    run = (record.get("holder") or record.get("released") or {}).get("run_id")
+    if not run:
+        return BY_OTHERS if state == "migrated" else "none"
+    if not record.get("holder") and record.get("freed") == record["released"]:
+        return f"{run} (died, lock released)"
+    return f"{run} ({record['outcome']})" if record.get("outcome") and not record.get("holder") else run

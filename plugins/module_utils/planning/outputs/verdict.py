@@ -1,0 +1,347 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""How a run ended for each service: what its steps did, and what the last reading has found."""
+
+from __future__ import annotations
+
+from typing import Mapping, NamedTuple, Optional
+
+from ...bound import ACTIVE
+from ...printable import printable
+from ...refusal import Refusal
+from ..facts import (
+    LEFT_ALONE,
+    MIGRATED,
+    MOVES,
+    NEW,
+    NEW_LIST,
+    NOTHING,
+    REFUSED,
+    REHEARSE,
+    REHEARSED,
+    RENAME,
+    RENAMED,
+    REVERSE,
+    REVERSED,
+    WAS_PUT_BACK,
+)
+from ..node_state import SERVING, UNKNOWN, availability, in_words, states_of
+from .instructions import remedy
+from .last_screen import Failed, ToType, last_screen, lines_of, untyped
+from .status import CommandFor, no_command, status_of, trouble
+from .steadiness import unsteady, watched_for
+
+NOT_BEGUN = "not begun"
+FAILED = "failed"
+WOULD_MIGRATE = "would migrate"
+WOULD_REVERSE = "would go back"
+WOULD_RENAME = "would be renamed"
+LEFT_OUT = "left out"
+
+LISTED = "given the list"
+
+AFTER_THE_STEPS = ("steady", "verdict")
+"""Where a service can fail although all steps of its procedure were done."""
+
+DONE = {REVERSE: REVERSED, RENAME: RENAMED, NEW_LIST: LISTED, REHEARSE: REHEARSED}
+_WOULD = {
+    REVERSE: WOULD_REVERSE, RENAME: WOULD_RENAME, NEW_LIST: "would get the list", REHEARSE: "would be rehearsed",
+}  # fmt: skip
+TO_BE = {**DONE, REVERSE: "rolled back"}
+"""The word for a service that has gone its way, except for a migration."""
+_GOOD = (MIGRATED, WOULD_MIGRATE, *DONE.values(), *_WOULD.values(), LEFT_OUT, LEFT_ALONE, NEW)
+
+
+def voice_of(service: dict, facts: Mapping) -> dict:
+    """The results that the coordinator of ``service`` has recorded, from the ``facts`` of each host.
+
+    If the coordinator is lost, another node's failure is included.
+    """
+    own = facts[service["coordinator"]]
+    voice = {name: own[name] for name in _RECORDED if own.get(name)}
+    failures = (facts[node].get("timelock_failure") for node in service["nodes"])
+    failure = next(filter(None, failures), None)
+    if failure and "timelock_failure" not in voice:
+        voice.update(timelock_failure=failure, timelock_told_by_another=True)
+    return voice
+
+
+def outcome(plan: dict, voice: dict) -> str:
+    """One word for how the service's steps ended. ``voice`` as in ``voice_of``."""
+    if plan["todo"] == NOTHING:
+        return REVERSED if plan["store"] == ACTIVE else MIGRATED
+    if plan["todo"] not in MOVES:
+        return plan["todo"]
+    if _has_ended_well(voice) and "timelock_given_up" not in voice:
+        return DONE.get(plan["todo"], MIGRATED)
+    return FAILED if {"timelock_failure", "timelock_lock", "timelock_given_up"} & set(voice) else NOT_BEGUN
+
+
+def _has_ended_well(voice: dict) -> bool:
+    released = voice.get("timelock_released") or {}
+    return "timelock_failure" not in voice and bool(released.get("epoch")) and not released.get("failed")
+
+
+Reading = Mapping[str, Optional[dict]]
+"""The services at the end of a run: plans by name as status.yml makes them, or None where that has failed."""
+
+
+class Terminal(NamedTuple):
+    """How the run was called: its own ``playbook`` with options, and the commands that go with that call."""
+
+    playbook: str = "migrate.yml"
+    command_for: CommandFor = no_command
+    to_type: ToType = untyped
+
+
+def to_read_again(plan: dict) -> list[str]:
+    """The services whose state the verdict tells. It says nothing of the nodes of one that was up and left alone."""
+    services = {} if plan["refused"] else plan["services"]
+    moving = [name for name, service in services.items() if service["todo"] in MOVES]
+    amiss = [name for name, service in services.items() if availability(states_of(service)) != "up"]
+    return list(dict.fromkeys([*moving, *amiss])) if moving else []
+
+
+def verdict(
+    plan: dict, voices: dict, times: dict, check_mode: bool, reading: Reading | None = None,
+    terminal: Terminal | None = None,
+) -> dict:  # fmt: skip
+    """The end of a run: ``services`` by name, ``lines`` for a person, ``not_migrated`` (names).
+
+    ``failures`` has the short lines on each of these, and ``last_screen`` those on the whole run.
+
+    ``times`` are ``outage_seconds``, ``window_seconds`` and ``down_since`` of each service, if the journal has them.
+    A service that the ``reading`` lacks is as the ``plan`` has read it, unless its steps have begun.
+    """
+    terminal, ends, lines, failed = terminal or Terminal(), {}, [], []
+    for name, service in plan["services"].items():
+        end = _end(service, voices[name], times.get(name, {}))
+        end["expected_seconds"] = plan.get("expected", {}).get("outage_seconds", {}).get(name)
+        if check_mode and end["outcome"] == NOT_BEGUN:
+            end["outcome"] = _WOULD.get(service["todo"], WOULD_MIGRATE)
+        if name in plan["left_out"]:
+            end["outcome"] = LEFT_OUT
+        if reading and name in reading:
+            now = reading[name]
+            end.update(_confirmed(service, voices[name], end, now))
+        else:
+            now = None if outcome(service, voices[name]) in (FAILED, *_done(service)) else service
+        ends[name] = {**end, **_as_read(now)}
+        lines += _lines(service, ends[name], now, terminal.command_for)
+        if end["outcome"] not in _GOOD:
+            failed.append(_failed(plan, service, ends[name], voices[name], now, terminal.playbook))
+    for one in failed:
+        ends[one.service]["command"] = terminal.command_for(one.instructions[0].do)
+    return {
+        "run_id": plan["run_id"],
+        "services": ends,
+        "lines": lines,
+        "not_migrated": [one.service for one in failed],
+        "failures": {one.service: lines_of(one, terminal.to_type) for one in failed},
+        "last_screen": last_screen(failed, terminal.to_type),
+    }
+
+
+def _done(service: dict) -> tuple:
+    """The outcome of a service that this run has moved; none if the plan does not move it."""
+    return (DONE.get(service["todo"], MIGRATED),) if service["todo"] in MOVES else ()
+
+
+def _confirmed(service: dict, voice: dict, end: dict, now: dict | None) -> dict:
+    """What the last reading, ``now``, changes of the ``end`` that the steps have come to."""
+    was_moved = end["outcome"] in _done(service)
+    if now is None:
+        wrong: Refusal | None = Refusal("node-lost", "The last reading has failed.", "See Ansible's error above.")
+    else:
+        wrong = _elsewhere(service, now, was_moved) or unsteady(now, voice)
+    if was_moved and wrong:
+        return {"outcome": FAILED, "failure": {"step": "verdict", **_told(wrong.result())}}
+    if was_moved and now:
+        return {"watched_seconds": watched_for(now, voice)}
+    if not wrong and end["turned_back"]:
+        return {"left": f"{end['left']}: the service serves as before"}
+    if not wrong and (voice.get("timelock_left") or {}).get("as_it_was") and end["left"].startswith(WAS_PUT_BACK):
+        return {"left": f"{WAS_PUT_BACK}: the service runs as before{end['left'][len(WAS_PUT_BACK) :]}"}
+    return {}
+
+
+def _elsewhere(service: dict, now: dict, was_moved: bool) -> Refusal | None:
+    """Why the service is not where its steps have left it. One whose store cannot be read is not known to be."""
+    status = status_of(now)
+    if status["alarming"] or now["store"] is None:
+        return Refusal(**status["first"])
+    on_timelock = service["todo"] not in (REVERSE, REHEARSE)
+    is_there = now["migrated"] and now["namespace"] == service["namespace"] if on_timelock else _is_embedded(now)
+    if is_there or not was_moved or None in now["modes"].values():
+        return None
+    found = f"The store is {now['store']}, and the nodes' configurations are: {status['configuration']}."
+    return Refusal("config-drifted", found, "Find who has changed the service since its last step.")
+
+
+def _is_embedded(now: dict) -> bool:
+    return now["store"] == ACTIVE and now["embedded"] == now["nodes"] and not now["resuming"]
+
+
+def _as_read(now: dict | None) -> dict:
+    """The nodes that serve, and the status. Both are None if the service was not read after its steps."""
+    states = states_of(now) if now else {}
+    serving = [node for node, one in states.items() if one.state == SERVING]
+    is_known = bool(states) and bool(serving or UNKNOWN not in [one.state for one in states.values()])
+    return {
+        "serving": serving if is_known else None,
+        "now": now and status_of(now),
+        "nodes": now and in_words(states),
+        "evidence": {node: one.evidence for node, one in states.items() if one.evidence},
+    }
+
+
+def _told(failure: Mapping) -> dict:
+    """A failure as the report has it. One without a code has only a message."""
+    found = failure.get("found") or failure["msg"]
+    return {"code": failure["code"], "msg": failure["msg"], "found": found, "do": failure.get("do") or ""}
+
+
+_NOT_FOR_THIS_SERVICE = ("reverse-not-migrated", "rename-not-migrated", "reverse-multi-node", "rehearsal-needs-outage")
+"""The codes with which a playbook refuses a service however often it is run."""
+
+
+def _failed(plan: dict, service: dict, end: dict, voice: dict, now: dict | None, playbook: str) -> Failed:
+    """What the last screen says of a service that has not gone its way."""
+    goal, refusals = TO_BE.get(service["todo"], MIGRATED), [*service["refusals"], *plan["refusals"]]
+    if end["outcome"] == REFUSED:
+        more = f" All {len(refusals)} reasons are in the report." if len(refusals) > 1 else ""
+        result = f"The plan has refused it, and nothing was touched.{more}"
+    elif end["outcome"] == NOT_BEGUN:
+        result = "The run has not begun with it."
+    elif (end["failure"] or {}).get("step") in AFTER_THE_STEPS:
+        result = f"It was {goal}, but has not stayed as the run left it."
+    else:
+        result = f"It is not {goal}{': the run has taken it back' if end['turned_back'] else ''}."
+    causes = [end["failure"]] if end["failure"] else [_told(one) for one in refusals[:1]]
+    if "timelock_given_up" in voice and "timelock_failure" in voice:
+        second = _told(voice["timelock_failure"])
+        why = "for the same cause." if second["found"] == causes[0]["found"] else f"too: {second['found']}"
+        causes.append({**second, "found": f"Taking it back has failed {why}"})
+    elif not causes and end["left"]:
+        causes.append(_told({"code": "node-lost", "msg": f"{end['left']}."}))
+    again = None if any(one["code"] in _NOT_FOR_THIS_SERVICE for one in causes) else playbook
+    was_touched = bool((voice.get("timelock_intent") or {}).get("document"))
+    needs = service.get("rollback_needs", []) if (voice.get("timelock_restored") or {}).get("bound") else []
+    return Failed.of(service["service"], result, causes, needs, now, None if was_touched else again)
+
+
+_LOST = (
+    "{} was lost in a task of atlasdb_before_stop_tasks or atlasdb_after_start_tasks, so that nobody went on with the"
+    " others, or put them back. Those that had left a load balancer are out of it"
+)
+
+
+def _end(service: dict, voice: dict, times: dict) -> dict:
+    failure, came = voice.get("timelock_failure"), outcome(service, voice)
+    # A coordinator is silent only if Ansible has dropped it, which happens only in the hooks that _LOST names.
+    silent = came == FAILED and (not failure or voice.get("timelock_told_by_another"))
+    lost = _LOST.format(service["coordinator"]) if silent else None
+    left = voice.get("timelock_left") or {}
+    end = {
+        "outcome": came,
+        "already": service["todo"] == NOTHING,
+        "refused_for": [refusal["code"] for refusal in service["refusals"]],
+        "namespace": service["namespace"],
+        "renamed_from": service["renamed_from"],
+        "ts": (voice.get("timelock_bound") or {}).get("ts") or _text(service["backup"]),
+        "restored_to": (voice.get("timelock_after") or {}).get("bound"),
+        "fresh_before_start": _text((voice.get("timelock_after") or {}).get("fresh_timestamp")),
+        "outage_seconds": times.get("outage_seconds"),
+        "window_seconds": times.get("window_seconds"),
+        "down_since": times.get("down_since"),
+        "failure": failure and {"step": failure["step"], **_told(failure)},
+        "left": left.get("words") or lost,
+        "watched_seconds": None,
+        "command": None,
+        "turned_back": False,
+        "accepted_unproven": _accepted(service, voice),
+    }
+    return {**end, **_given_up(voice, end)} if "timelock_given_up" in voice else end
+
+
+def _given_up(voice: dict, end: dict) -> dict:
+    """The end of a run that gave up its first start. ``end`` tells of the rollback that it then took."""
+    first = voice["timelock_given_up"]
+    told = {"failure": {"step": first["failure"]["step"], **_told(first["failure"])}, "ts": first["ts"]}
+    if _has_ended_well(voice):
+        return {**told, "left": "the run has rolled back", "turned_back": True}
+    why = f"in step '{end['failure']['step']}': {_without_run(end['failure'])}" if end["failure"] else "unfinished"
+    return {**told, "left": f"the rollback has failed too, {why.rstrip('.')}"}
+
+
+def _without_run(failure: Mapping) -> str:
+    """The message of a failure, without its guess at the next run."""
+    advice = failure["do"]
+    return failure["msg"].replace(advice, remedy(advice)).strip() if advice else failure["msg"]
+
+
+_MAY_ACCEPT = (
+    "timelock_invalidated", "timelock_invalidated_instead", "timelock_restored", "timelock_after", "timelock_opened",
+    "timelock_chosen",
+)  # fmt: skip
+"""The results of steps that need a proof for each node, but accept a reason instead."""
+
+_RECORDED = (
+    "timelock_failure", "timelock_lock", "timelock_released", "timelock_left", "timelock_bound", "timelock_given_up",
+    "timelock_intent", *_MAY_ACCEPT,
+)  # fmt: skip
+
+
+def _accepted(service: dict, voice: dict) -> str | None:
+    restored = voice.get("timelock_restored") or {}
+    given = [(voice.get(name) or {}).get("accepted_unproven") for name in _MAY_ACCEPT]
+    reasons = list(dict.fromkeys(given))
+    named = service["highest_issued"] is not None and not service["highest_proved"]
+    if named and restored and not restored.get("failed"):
+        reasons.append(f"timelock_lost: TimeLock never gave out more than {service['highest_issued']}")
+    return "; ".join(reason for reason in reasons if reason) or None
+
+
+def _text(number: int | None) -> str | None:
+    return None if number is None else str(number)
+
+
+def _lines(service: dict, end: dict, now: dict | None, command_for: CommandFor) -> list:
+    name, lines = service["service"], []
+    state = availability(states_of(now)) if now and service["todo"] != NEW else None
+    words = [f"{name}: {'would roll back' if end['outcome'] == WOULD_REVERSE else end['outcome']}"]
+    if end["outcome"] == LEFT_OUT:
+        words[0] += f" ({', '.join(end['refused_for'])})"
+    if state and (end["outcome"] == FAILED or state != "up"):
+        words[0] += f", and is {state}"
+    if end["outcome"] == NEW:
+        words.append("nothing to hand over")
+    if end["already"]:
+        words.append("before this run")
+    if end["renamed_from"]:
+        words.append(f"{end['renamed_from']} -> {end['namespace']}")
+    if end["ts"]:
+        words.append(f"TS {end['ts']}")
+    if end["restored_to"]:
+        words.append(f"bound {end['restored_to']}")
+    if end["fresh_before_start"]:
+        words.append(f"TimeLock's fresh timestamp {end['fresh_before_start']}")
+    if end["window_seconds"] is not None:
+        expected = "" if end["expected_seconds"] is None else f" (expected {end['expected_seconds']} s)"
+        words.append(f"outage {end['outage_seconds']} s{expected}, window {end['window_seconds']} s")
+    lines.append(", ".join(words))
+    if end["failure"]:
+        lines.append(f"{name}: in step '{end['failure']['step']}': {_without_run(end['failure'])}")
+    if end["left"]:
+        lines.append(f"{name}: {end['left']}.")
+    if end["watched_seconds"] is not None:
+        lines.append(
+            f"{name}: its nodes were watched for only {end['watched_seconds']} s. status.yml reads them again."
+        )
+    if now and end["outcome"] in _GOOD and state != "up":
+        lines += [f"{name}: {line}" for line in trouble(now, end["now"], command_for)]
+    if end["accepted_unproven"]:
+        lines.append(f"{name}: accepted unproven: {end['accepted_unproven']}")
+    return [printable(line) for line in lines]

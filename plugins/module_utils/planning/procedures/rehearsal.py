@@ -1,0 +1,94 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The checks and the course of a rehearsal, and what a plan says of earlier ones."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Any
+
+from ...bound import ACTIVE
+from ...client_config.reading import LEADER
+from ...refusal import Refusal
+from ..checks import reach_checks, timelock_checks
+from ..facts import LEFT_ALONE, MIGRATE, ROLLING, Course, Service, in_turns
+from . import migrate
+
+
+def course(service: Service) -> Course:
+    """The course of a migration, so that its checks refuse what they would refuse on the night."""
+    migration = migrate.course(service)
+    if migration.todo == MIGRATE and _is_beyond(service):
+        return replace(migration, todo=LEFT_ALONE)
+    if migration.todo != MIGRATE or service.request.rehearsal != ROLLING:
+        return migration
+    # Requests stall for an election whenever the leader stops. If it stops last, that happens once.
+    names = [node.name for node in sorted(service.nodes, key=lambda node: bool(node.probe.get("leads")))]
+    return replace(migration, turns=in_turns([node.name for node in service.nodes if not node.serves], names))
+
+
+def _is_beyond(service: Service) -> bool:
+    """Whether an unfinished run has gone further than this rehearsal would put back."""
+    record = service.record
+    all_stopped = record.unfinished and record.get("rehearsal") != ROLLING
+    if service.request.rehearsal == ROLLING and all_stopped:
+        return True
+    return service.state != ACTIVE or bool(service.on_timelock) or record.client_may_migrate
+
+
+def left_alone(_service: Service, planned: Course) -> list[str]:
+    """A note on a service that is in the middle of another run."""
+    return ["another run has begun with it: run what status.yml names"] if planned.todo == LEFT_ALONE else []
+
+
+def node_to_spare(service: Service, planned: Course) -> list[Refusal]:
+    """A refusal where one node at a time was asked for, and the others would not elect a leader."""
+    if not planned.turns or not service.whole:
+        return []
+    if any(node.own_mode != LEADER for node in service.nodes):
+        return [
+            Refusal(
+                "rehearsal-needs-outage",
+                f"The service {service.name} has no leader block in its configuration: no other node steps in, so it"
+                " cannot serve while a node restarts.",
+            )
+        ]
+    count = len(service.nodes)
+    needed = max(node.config.get("quorum") or count for node in service.nodes)
+    if needed < count:
+        return []
+    return [
+        Refusal(
+            "rehearsal-needs-outage",
+            f"The service {service.name} needs {needed} of its {count} nodes to elect a leader, so it cannot serve"
+            " while a node restarts.",
+        )
+    ]
+
+
+_OF_TIMELOCK = (timelock_checks.answers, timelock_checks.ready, reach_checks.nodes_get_through)
+
+
+def as_a_migration(service: Service, planned: Course) -> list[Refusal | str]:
+    """What a migration would find. Nodes that an unfinished run has stopped start again whatever TimeLock does."""
+    checks = [check for check in migrate.CHECKS if not (service.record.unfinished and check in _OF_TIMELOCK)]
+    return [finding for check in checks for finding in check(service, planned)]
+
+
+CHECKS = (as_a_migration, left_alone, node_to_spare)
+
+
+def lines(plans: Mapping[str, Mapping[str, Any]]) -> list[str]:
+    """Whether and when each service that is to be migrated was rehearsed."""
+    last = {name: plan["rehearsed"] for name, plan in plans.items() if plan["todo"] == MIGRATE and not plan["resuming"]}
+    said = [f"{name}: rehearsed at {one['at']}, {_how(one)}." for name, one in last.items() if one]
+    never = [name for name, one in last.items() if not one]
+    return said + ([f"Not rehearsed: {', '.join(never)}. rehearse.yml does that."] if never else [])
+
+
+def _how(rehearsed: Mapping[str, Any]) -> str:
+    outage = rehearsed["outage_seconds"]
+    return "one node at a time" if outage is None else f"with an outage of {outage} s"

@@ -1,0 +1,166 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The checks and the course of a rename, which moves a service to another TimeLock namespace."""
+
+from __future__ import annotations
+
+from ...bound import ACTIVE
+from ...refusal import Refusal
+from ..checks import (
+    configuration_checks,
+    manual_migration,
+    node_checks,
+    record_checks,
+    store_checks,
+    timelock_checks,
+    wall_clock_checks,
+)
+from ..checks.timelock_checks import OWN_NAMESPACES
+from ..facts import NOTHING, RENAME, Course, Service
+from ..sessions import visibility as session_visibility
+
+_OF_A_NAMESPACE = ("namespace", "timelock_client")
+"""The keys in which nodes differ while only some are renamed."""
+
+
+def wrong_request(target: str | None, playing: list) -> Refusal | None:
+    """A refusal of the request to rename the services ``playing`` to ``target``, before any is inspected, or None."""
+    if not target:
+        return Refusal("rename-unclear", "timelock_rename_to, the new namespace, is not set.")
+    if len(playing) > 1:
+        return Refusal("rename-unclear", f"The services {', '.join(playing)} cannot all have the namespace {target}.")
+    return None
+
+
+def former(service: Service) -> str | None:
+    """The namespace that the service leaves; None where it has left it."""
+    if service.record.began == RENAME:
+        return service.renaming_to if service.is_to_be_renamed_back else service.record.get("renamed_from")
+    return next((node.namespace for node in service.read if node.namespace != service.request.rename_to), None)
+
+
+def course(service: Service) -> Course:
+    """All nodes are stopped: a renamed node may have been started, and one look must show that no client is left."""
+    unfinished = service.record.unfinished
+    todo = RENAME if former(service) or unfinished else NOTHING
+    return Course(
+        todo=todo,
+        stop=tuple(service.names),
+        watched=tuple(service.on_timelock),
+        changes_store=todo == RENAME,
+        held=unfinished,
+        down=unfinished,
+    )
+
+
+def configurations(service: Service, course: Course) -> list:
+    """Refusals if the nodes' configurations disagree. During a rename they may differ in the namespace."""
+    if service.record.began != RENAME:
+        return configuration_checks.disagreement(service, course)
+    found, leaving = configuration_checks.differences(service.read, _OF_A_NAMESPACE), former(service)
+    target = service.request.rename_to
+    for node in service.read:
+        if node.namespace not in (leaving, target):
+            words = (
+                f"The node {node.name} has the namespace {node.namespace}, but the rename is from {leaving} to"
+                f" {target}."
+            )
+            found.append(Refusal("config-nodes-disagree", words))
+    return found
+
+
+def timestamp_source(service: Service, _course: Course) -> list:
+    """A refusal unless every node is on TimeLock. A held node is judged by its kept file."""
+    if service.state is None or (service.invalidated and not service.embedded):
+        return []
+    found = f"The store of {service.name} is {service.state}"
+    found += f", and {', '.join(service.embedded)} not configured for TimeLock." if service.embedded else "."
+    return [Refusal("rename-not-migrated", found, _way_on(service))]
+
+
+def _way_on(service: Service) -> str | None:
+    """Advice on resuming an unfinished rename. No other playbook accepts the service until the rename ends."""
+    if service.record.began != RENAME:
+        return None
+    ways = []
+    if service.embedded:
+        file = f"the file for TimeLock again, with the namespace {former(service)}"
+        ways.append(f"Give {', '.join(service.embedded)} {file}, and do not start it.")
+    if service.state == ACTIVE:
+        ways.append(_INVALIDATE_IT_AGAIN)
+    elif not service.invalidated:
+        ways.append("Fix the store, as its own refusal says.")
+    return " ".join([*ways, "Then run rename_namespace.yml again."])
+
+
+_INVALIDATE_IT_AGAIN = (
+    "While no node has an old configuration, raise its bound, and invalidate it again: see 'Somebody restored a "
+    "backup' in the runbook."
+)
+
+
+def new_namespace(service: Service, course: Course) -> list:
+    """Refusals for a new namespace that is somebody else's, and a TimeLock that cannot tell about the old one."""
+    if service.state is None:
+        return list(service.timelock.refusals)
+    target, namespaces = service.request.rename_to, service.request.namespaces
+    found: list = list(service.timelock.refusals)
+    unseen = [name for name, namespace in namespaces.items() if namespace is None]
+    if unseen and course.todo != NOTHING:
+        found.append(
+            f"{target} was not compared with the namespaces of {len(unseen)} services that nobody looked at: "
+            "see in a status of all services that it is none of theirs"
+        )
+    shared = [name for name, namespace in namespaces.items() if target and namespace == target]
+    if shared:
+        said = f"The new name {target} is already the namespace of {', '.join(shared)}."
+        found.append(Refusal("inventory-namespace-shared", said, _ANOTHER))
+    if service.timelock.refusals or course.todo == NOTHING:
+        return found
+    wrong = _unusable(service)
+    return [*found, wrong] if wrong else found
+
+
+def _unusable(service: Service) -> Refusal | None:
+    """A refusal based on TimeLock's state of the old or the new namespace."""
+    target, leaving, listed = service.request.rename_to, former(service), service.timelock.namespaces
+    if leaving and leaving not in listed:
+        found = f"TimeLock has no namespace {leaving}, so it cannot tell the last timestamp that it issued there."
+        return Refusal("timelock-behind-backup", found, record_checks.after_a_loss(service))
+    own = target in [service.record.get(key) for key in OWN_NAMESPACES] and service.same_cluster
+    wrong = timelock_checks.behind_store(service)
+    if wrong or target not in listed or own or service.request.adopt_namespace:
+        return wrong
+    found = f"TimeLock has a namespace {target} already, and no record says that it is {service.name}'s."
+    return Refusal("timelock-namespace-used", found)
+
+
+CHECKS = (
+    node_checks.waiting_to_be_held,
+    node_checks.never_seen,
+    configurations,
+    configuration_checks.harmless_keys,
+    configuration_checks.other_timelock,
+    configuration_checks.namespace_on_record,
+    session_visibility.sessions,
+    store_checks.unreadable,
+    store_checks.never_held_a_bound,
+    store_checks.taken_back_by_hand,
+    store_checks.usable,
+    store_checks.rights,
+    store_checks.record_at_risk,
+    store_checks.replication,
+    store_checks.contradicted,
+    wall_clock_checks.uses_this_store,
+    record_checks.same_store,
+    record_checks.same_group,
+    record_checks.locked,
+    manual_migration.manual_migration,
+    timestamp_source,
+    new_namespace,
+)
+
+
+_ANOTHER = "Choose another name with timelock_rename_to."

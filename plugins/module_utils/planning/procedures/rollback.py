@@ -1,0 +1,265 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The checks and the course of the way back from TimeLock to embedded timestamps."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from ...bound import ACTIVE, out_of_range, parse_number
+from ...client_config.versions import parse_version
+from ...refusal import Refusal
+from ..checks import (
+    configuration_checks,
+    fence,
+    manual_migration,
+    node_checks,
+    record_checks,
+    store_checks,
+    timelock_checks,
+    timestamp_source_checks,
+    wall_clock_checks,
+)
+from ..checks.numbers import issued
+from ..checks.timelock_checks import highest_known
+from ..facts import MIGRATE, NOTHING, REVERSE, REVERSED, TIMELOCK, Course, Service
+from ..sessions import visibility as session_visibility
+
+AWAY = ("timelock-unreachable", "timelock-no-leader")
+"""The codes of a TimeLock that issues no timestamps."""
+
+ONE_NODE_ONLY = (0, 910, 0)
+"""From this version on, a client refuses a leader block with more than one node (release notes 0.910.0)."""
+
+
+def course(service: Service) -> Course:
+    """A service that is on TimeLock goes back. No node is stopped once one serves on the live bound.
+
+    Until then all nodes are stopped: a configured node may have been started, and must be proved gone again. This also
+    applies if the bound has to be raised before any node starts.
+    """
+    going_on, running = service.record.began == REVERSE, any(node.running for node in service.nodes)
+    all_stop = not service.live or (going_on and not running)
+    resuming, lost = service.record.unfinished, service.request.timelock_is_lost
+    # The start of these nodes on TimeLock may hang. The probes saw them before the unfinished run stopped them.
+    seen = service.record.get("sessions_seen", []) if resuming else []
+    return Course(
+        todo=NOTHING if is_back(service) else REVERSE,
+        stop=tuple(service.names) if all_stop else (),
+        watched=() if service.live else tuple(name for name in service.on_timelock if name not in seen),
+        changes_store=not is_back(service),
+        held=resuming or lost,
+        down=resuming or lost,
+    )
+
+
+def is_back(service: Service) -> bool:
+    """Whether an earlier run has taken the service back, and it still uses embedded timestamps."""
+    ended = service.record.get("outcome") == REVERSED and not service.record.unfinished
+    return ended and service.state == ACTIVE and not service.on_timelock
+
+
+def quorum(service: Service) -> int:
+    """The number of nodes that must be up before one leads and issues timestamps; all nodes if unknown."""
+    return max(node.config.get("quorum", 1) or len(service.nodes) for node in service.nodes)
+
+
+def _on_record(service: Service) -> str | None:
+    """The recorded ``highest_issued`` with which an unfinished way back resumes.
+
+    It is valid only if no node is configured for TimeLock, since such a node could have got higher timestamps.
+    """
+    embedded = service.record.began == REVERSE and len(service.embedded) == len(service.nodes)
+    return service.record.get("highest_issued") if embedded else None
+
+
+def proved_highest(service: Service) -> str | None:
+    """A number above all issued timestamps, if no node was ever on TimeLock. The operator then need not give one.
+
+    An unfinished way back may have proved the number already.
+    """
+    named, before = service.request.highest_issued, _on_record(service)
+    if before and service.record.get("highest_proved") and named in ("", before):
+        return before
+    highest = highest_known(service) if named == "" else None
+    return None if highest is None else str(highest + 1)
+
+
+def highest_issued(service: Service) -> str | None:
+    """The number that substitutes for the highest timestamp of a lost TimeLock."""
+    named = service.request.highest_issued
+    return named if named != "" else proved_highest(service) or _on_record(service) or named
+
+
+def without_timelock(service: Service) -> Service:
+    """The service as an automatic rollback takes it: without TimeLock, if that is away and no node was on it."""
+    is_away = any(refusal.code in AWAY for refusal in service.timelock.refusals)
+    if service.request.direction != REVERSE or not is_away or highest_known(service) is None:
+        return service
+    return replace(service, request=replace(service.request, highest_issued=""))
+
+
+def timestamp_source(service: Service, _course: Course) -> list:
+    """Refusals where the service is not on TimeLock, or some of its nodes are not."""
+    if service.state is None:
+        return []
+    going_on = service.record.began == REVERSE
+    if service.invalidated:
+        return _old_configuration(service)
+    if service.live and service.on_timelock:
+        return [timestamp_source_checks.beside_timelock(service, None if going_on else _AS_STATUS_SAYS)]
+    if service.state == ACTIVE and service.whole and not (is_back(service) or going_on):
+        found = f"The store of {service.name} is active, and no node is on TimeLock."
+        do = _GIVE_UP if service.record.began == MIGRATE else None
+        return [Refusal("reverse-not-migrated", found, do)]
+    return []
+
+
+def _old_configuration(service: Service) -> list:
+    """Several nodes need a leader block, which only the file from before the migration has."""
+    count, needed = len(service.nodes), quorum(service)
+    found: list = []
+    if needed > count:
+        found.append(
+            f"{count} of {needed} nodes that elect a leader are there: none will serve before "
+            "its leader block is changed, see 'A node is gone for good' in the runbook"
+        )
+    for node in service.read if count > 1 else []:
+        version = node.config.get("version")
+        if version and parse_version(version) >= ONE_NODE_ONLY:
+            words = f"The node {node.name} has AtlasDB {version}, and the service {service.name} has {count} nodes."
+            found.append(Refusal("reverse-multi-node", words))
+        elif node.own_mode == TIMELOCK and not node.config["former"]:
+            words = (
+                f"There is no copy of the configuration file that the node {node.name} had before it was switched to"
+                " TimeLock."
+            )
+            found.append(Refusal("config-missing", words, _NO_FORMER))
+    return found
+
+
+def timelock(service: Service, course: Course) -> list:
+    """Refusals if TimeLock's last issued timestamp cannot be determined."""
+    if service.request.timelock_is_lost:
+        return _lost(service) if service.state is not None and _asks_timelock(service) else []
+    if service.state is None or _asks_timelock(service):
+        unusable = timelock_checks.answers(service, course)
+        return unusable or (_can_tell(service) if service.state is not None else [])
+    return []
+
+
+def _asks_timelock(service: Service) -> bool:
+    """Whether TimeLock's timestamps matter. They do not for a service that never left its store."""
+    return service.state != ACTIVE or service.record.began == REVERSE
+
+
+def _can_tell(service: Service) -> list:
+    """A refusal if TimeLock cannot give the timestamp to continue from."""
+    namespace = service.namespace
+    if service.record.unfinished and not service.same_cluster:
+        servers = ", ".join(service.record.get("servers") or ["no server"])
+        return [
+            Refusal(
+                "config-other-timelock",
+                f"The unfinished rollback of {service.name} began with the TimeLock servers {servers}.",
+            )
+        ]
+    if namespace not in service.timelock.namespaces:
+        found = f"TimeLock has no namespace {namespace}, so it cannot tell the last timestamp that it issued there."
+        return [Refusal("reverse-timelock-lost", found)]
+    named = service.record.get("highest_issued") if service.record.began == REVERSE else None
+    fresh = service.fresh_timestamp
+    if (
+        named
+        and fresh is not None
+        and fresh <= int(named)
+        and not (service.live or service.record.get("highest_proved"))
+    ):
+        found = f"TimeLock is back with the timestamp {fresh}, but timelock_highest_issued was {named}."
+        return [Refusal("reverse-timelock-lost", found, _BRING_IT_ABOVE)]
+    wrong = timelock_checks.behind_store(service)
+    if wrong and wrong.code == "timelock-behind-backup":
+        return [Refusal("reverse-timelock-lost", wrong.found)]
+    return [wrong] if wrong else []
+
+
+def _lost(service: Service) -> list:
+    """Check the operator's claim that TimeLock is lost, and the number given instead.
+
+    The claim is refused if TimeLock still issues timestamps for the namespace, since it can then be asked and watched.
+    """
+    found: list = []
+    if service.fresh_timestamp is not None:
+        words = f"timelock_lost is set, but TimeLock still issues timestamps of {service.namespace}"
+        found.append(Refusal("reverse-timelock-lost", f"{words}: {service.fresh_timestamp}.", _ASK_IT))
+    return found + _number(service)
+
+
+def _number(service: Service) -> list:
+    """``highest_issued`` must be a number above every timestamp known to be issued."""
+    try:
+        number = parse_number(highest_issued(service) or "", "timelock_highest_issued")
+    except ValueError as error:
+        return [Refusal("reverse-timelock-lost", f"timelock_lost is set, but {error}", _NAME_IT)]
+    problem = out_of_range(number)
+    if problem:
+        return [Refusal("bound-out-of-range", problem)]
+    store = service.store
+    known = issued(store["backup"], store["corroboration"], dict(service.record.document))
+    known.append(("the bound", store["bound"] or 0))
+    above = [f"{source} is {value}" for source, value in known if value >= number]
+    if above and not service.live:
+        found = f"timelock_highest_issued is {number}, which is too low: {', '.join(above)}."
+        return [Refusal("reverse-timelock-lost", found, _NAME_IT)]
+    if proved_highest(service):
+        return [f"no node has had a timestamp of TimeLock: nothing above {number - 1} was given out"]
+    return [f"accepted unproven (timelock_lost): TimeLock never gave out more than {number}"]
+
+
+_NAME_IT = "Set timelock_highest_issued to a number that no timestamp exceeds: see 'TimeLock is lost' in the runbook."
+_ASK_IT = (
+    "Leave out timelock_lost. If TimeLock has lost data, bring it above your number first: see 'TimeLock is"
+    " lost' in the runbook."
+)
+_BRING_IT_ABOVE = "It may have lost data. Bring it above that number: see 'TimeLock is lost' in the runbook."
+_AS_STATUS_SAYS = (
+    "Do not roll back from this state: nodes on TimeLock may be right, and the store wrong. Do first what status.yml"
+    " names."
+)
+_GIVE_UP = (
+    "A migration of it began, and did not end. Run migrate.yml again, which ends it, or see 'Giving up before the"
+    " invalidation' in the runbook."
+)
+_NO_FORMER = (
+    "Without it, only a single node can be rolled back to embedded timestamps. Keep any one node, and add the"
+    " others afterwards: for the steps, see 'Back to embedded timestamps' in the runbook."
+)
+
+CHECKS = (
+    node_checks.waiting_to_be_held,
+    node_checks.never_seen,
+    configuration_checks.disagreement,
+    configuration_checks.harmless_keys,
+    configuration_checks.leaders_are_nodes,
+    configuration_checks.other_timelock,
+    configuration_checks.namespace_on_record,
+    session_visibility.sessions,
+    store_checks.unreadable,
+    store_checks.never_held_a_bound,
+    store_checks.taken_back_by_hand,
+    store_checks.usable,
+    store_checks.rights,
+    store_checks.record_at_risk,
+    store_checks.replication,
+    wall_clock_checks.uses_this_store,
+    wall_clock_checks.timelock_clocks,
+    record_checks.same_store,
+    record_checks.same_group,
+    record_checks.locked,
+    manual_migration.manual_migration,
+    timestamp_source,
+    timelock,
+    fence.lets_the_old_login_in,
+)

@@ -1,0 +1,375 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Checks that the sessions at a store show the service's nodes now, and no other clients.
+
+The same look must later prove that no client is left.
+"""
+
+from __future__ import annotations
+
+from typing import Callable, Mapping
+
+from ...addresses import AddressSet, Endpoints, split
+from ...refusal import Refusal
+from ...stores.clients.poolers import GROUP, is_loopback, of_nodes, ports_of
+from ...stores.clients.sessions import HOSTS, NODES, STORE, strangers
+from ...stores.session_names import words
+from ..facts import MIGRATE, MOVES, Course, Node, Service
+from . import others as other_sessions
+from . import spare_poolers
+from .others import is_postgres, left_out
+from .route import ends_of
+
+_LOCALHOST = ("127.0.0.1", "::1")
+"""Every host has these addresses, so they identify no client."""
+
+
+def clients_of(services: Mapping, stores: Mapping, kept: Mapping | None) -> dict:
+    """The ``store``, ``keyspace`` and node ``addresses`` of each service that may share its store with others.
+
+    ``services`` has the nodes by service. ``store`` has the store's addresses, or None if the store is unknown.
+    ``keyspace`` comes from the configuration. The ``kept`` plan may supply a service that was not inspected now. The
+    result is empty if every store tells its sessions apart itself.
+    """
+    views = {name: (stores.get(name) or {}).get("view") for name in services}
+    if not any(view and view["kind"] != STORE for view in views.values()):
+        return {}
+    clients = {}
+    for name, nodes in services.items():
+        config = next((node.config for node in nodes if node.config), None)
+        then = {} if config else _seen_then(kept, name)
+        view = views[name] or then.get("view")
+        if not (view and view["kind"] == STORE):
+            clients[name] = {
+                "store": view and view["addresses"],
+                "keyspace": ((config or {}).get("shared", {}).get("kvs") or {}).get("keyspace"),
+                "addresses": sorted(set(then.get("addresses", [])).union(*map(_addresses, nodes))),
+            }
+    return clients
+
+
+def _seen_then(kept: Mapping | None, name: str) -> dict:
+    """The ``view`` of a service's store and its ``addresses``, as the ``kept`` plan has them, if it does."""
+    services = (kept or {}).get("services")
+    before = services.get(name) if isinstance(services, dict) else None
+    view, addresses = map(before.get, ("view", "addresses")) if isinstance(before, dict) else (None, None)
+    if not isinstance(view, dict) or not isinstance(view.get("kind"), str) or not _texts(view.get("addresses")):
+        return {}
+    return {"view": view, "addresses": addresses if _texts(addresses) else []}
+
+
+def _texts(value: object) -> bool:
+    return isinstance(value, list) and all(isinstance(each, str) for each in value)
+
+
+def other_clients(clients: Mapping, service: str) -> dict:
+    """The addresses of the services that may use the store of ``service`` as well, by their names."""
+    own = clients.get(service, {}).get("store")
+    return {
+        name: one["addresses"]
+        for name, one in clients.items()
+        if name != service and (own is None or one["store"] is None or set(own) & set(one["store"]))
+    }
+
+
+def unidentified(clients: Mapping, service: str) -> list:
+    """The other clients of the store that may be ``service`` under another name.
+
+    Their store was not read, and their keyspace is not known to differ.
+    """
+    if service not in clients:
+        return []
+    own = clients[service]["keyspace"]
+    unread = [name for name in other_clients(clients, service) if clients[name]["store"] is None]
+    return [name for name in unread if not own or clients[name]["keyspace"] in (None, own)]
+
+
+def overlooked(view: Mapping | None, names: list) -> str | None:
+    """A note that a ``view`` of only the service's own hosts cannot see the unidentified services ``names``."""
+    if not names or (view or {}).get("kind") != NODES:
+        return None
+    return (
+        f"nobody has read which keyspace {', '.join(names)} uses, and without cassandra_nodes nobody sees whether it"
+        " has a session: see a plan of all services"
+    )
+
+
+def _addresses(node: Node) -> set:
+    """The source addresses of a node's connections, or its inventory addresses if it has no connection."""
+    found = {split(pair["local"])[0] for pair in node.process.sockets} - set(_LOCALHOST)
+    return found or set(node.addresses) - set(_LOCALHOST)
+
+
+def sessions(service: Service, course: Course) -> list:
+    """Refusals where the store's sessions cannot prove later that the nodes have gone, or show a stranger now.
+
+    The operator can accept a missing proof, but not an unknown client.
+    """
+    if not service.whole or "sessions" not in service.store:
+        return []
+    hiding = other_sessions.hiding_nodes(service) if course.stop and course.todo in MOVES else None
+    # Away from TimeLock, a namespace that stays quiet shows that no client is left, whatever the store hides.
+    hard = [hiding] if hiding and service.request.direction == MIGRATE else []
+    unprovable = _unprovable(service, course) if not hiding else [] if hard else [hiding]
+    found = [*hard, *map(service.request.unless_accepted, unprovable), *_strange(service, course)]
+    found += _behind(service, course) + other_sessions.noted(service, course) + left_out(service, course)
+    return found + spare_poolers.noted(service, course)
+
+
+def _behind(service: Service, course: Course) -> list:
+    """A note on what proves that no client is left, if the database does not show the nodes' own connections."""
+    if not course.stop or course.todo not in MOVES or not service.store.get("shown"):
+        return []
+    pooler = of_nodes(service.store["view"].get("pooler"))
+    if not pooler:
+        return ["the database shows the nodes under another address, with a session for each of their connections"]
+    if "consoles" in pooler:
+        return [f"behind a pooler: its clients are looked for in its list at {', '.join(pooler['consoles'])}"]
+    if pooler["ports"]:
+        return [f"behind a pooler: its clients are looked for on {', '.join(pooler['ports'])}"]
+    if service.request.direction == MIGRATE:
+        return ["behind a pooler: its clients are not looked for, since the fence shuts them all out"]
+    return [
+        "behind a pooler: its clients are not looked for, and only a namespace that stays quiet for"
+        f" timelock_idle_seconds shows that none is left. With its hosts in {GROUP} they would be"
+    ]
+
+
+def _kind(service: Service) -> str:
+    """Where the sessions are seen: by the store itself, on its hosts, or on the service's own."""
+    return service.store["view"]["kind"]
+
+
+def _unprovable(service: Service, course: Course) -> list:
+    # Another check judges a node that does not serve.
+    idle = [
+        node.name for node in service.nodes if node.may_be_starting or (node.is_down and not service.must_be_healthy)
+    ]
+    hidden = [name for name in blind(service) if name in course.watched and name not in idle]
+    found = [_not_shown(service, hidden)] if hidden else []
+    pooled = "pooler" in service.store["view"]
+    if not course.stop or (_kind(service) == STORE and not pooled):
+        return found
+    unseen = service.store["view"]["unseen"]
+    if unseen:
+        found.append(Refusal("proof-missing", " ".join(unseen), _look_there(service)))
+    doubtful = [f"{name}: {why}" for name, why in _doubtful(service).items() if name in course.stop]
+    if doubtful:
+        said = f"Once stopped, these nodes cannot be told from others: {'; '.join(doubtful)}."
+        found.append(Refusal("proof-missing", said, _FENCE_IT if pooled else _TELL_APART))
+    nameless = _connected_unidentified(service)
+    if nameless:
+        who = ", ".join(nameless)
+        where, own = ("pooler", "database") if pooled else ("store", "keyspace")
+        said = f"{who} has sessions at the same {where}, and the plan could not check that it uses another {own}."
+        found.append(Refusal("proof-missing", said, _IDENTIFY.format(who)))
+    return found
+
+
+def _look_there(service: Service) -> str:
+    pooler, unanswered = service.store["view"].get("pooler"), service.store.get("unanswered")
+    if pooler is None:
+        return _LOOK_THERE
+    if unanswered:
+        do = unanswered.do if unanswered.code == "kvs-denied" else _ASK_THE_SPARE
+        return f"{do} {_OR_A_FENCE}" if service.request.direction == MIGRATE else do
+    return _LOOK_AT_POOLERS if ports_of(pooler) else "Make that as it was when the unfinished run began."
+
+
+def _not_shown(service: Service, hidden: list) -> Refusal:
+    """The refusal for nodes that are missing from the view, with the one thing that would show them."""
+    who, kind = ", ".join(hidden), STORE if is_postgres(service) else _kind(service)
+    entries = sorted({end for name in hidden for end in service.store.get("through", {}).get(name, [])})
+    if not entries:
+        return Refusal("probe-blind", _BLIND[kind].format(who), _SHOW_IT[kind])
+    found = f"The store shows no session of {who}: they connect to {', '.join(entries)}"
+    if service.store["astray"]:
+        return Refusal("probe-blind", f"{found}, where a pooler has no session of theirs in this database.", _SAME_WAY)
+    found += ", where a pooler or proxy hides whose session is whose."
+    found = " ".join([found, *service.store["view"]["unseen"]])
+    do = _NAME_THE_POOLER.format(who if any(is_loopback(split(end)[0]) for end in entries) else "each of its hosts")
+    closed = service.store.get("closed")
+    if closed:
+        found, do = f"{found} {closed.found}", f"{closed.do} Or {do[0].lower()}{do[1:]}"
+    may_fence = service.request.direction == MIGRATE and not service.store.get("fence")
+    return Refusal("probe-blind", found, f"{do} {_OR_A_FENCE}" if may_fence else do)
+
+
+def _strange(service: Service, course: Course) -> list:
+    """A refusal for sessions of clients that the inventory does not know."""
+    if not course.stop or is_postgres(service):
+        return []
+    known = set().union(*service.request.other_clients.values(), *map(_own_addresses(service), _running(service)))
+    unknown = [session for session in _unknown(service) if session["address"] not in known]
+    if not unknown:
+        return []
+    found = f"The store has sessions of clients that the inventory does not know: {words(unknown)}."
+    return [Refusal("kvs-session-open", found)]
+
+
+def _unknown(service: Service) -> list:
+    return strangers(service.store["sessions"], AddressSet(list(service.request.known_clients)), service.store["view"])
+
+
+def _running(service: Service) -> list:
+    return [node for node in service.nodes if node.running]
+
+
+def _endpoints(service: Service) -> Endpoints:
+    """The endpoints that the store's clients connect to."""
+    return Endpoints(service.store["view"]["addresses"], service.store["view"]["ports"])
+
+
+def _own_addresses(service: Service) -> Callable[[Node], set]:
+    """Gives the addresses from which a node is connected to the store."""
+    endpoints = _endpoints(service)
+    return lambda node: {split(pair["local"])[0] for pair in node.process.sockets if pair["remote"] in endpoints}
+
+
+def blind(service: Service) -> list:
+    """The running nodes that are missing from the view of the store's sessions; empty without a view."""
+    if not service.whole or "sessions" not in service.store:
+        return []
+    nodes, endpoints = _running(service), _endpoints(service)
+    if _kind(service) == NODES:
+        return [node.name for node in nodes if not _leading_to(endpoints, node.process.connected)]
+    seen = {(one["address"], one["port"]) for one in service.store["sessions"]}
+    if is_postgres(service):
+        seen = {(one["address"], one["port"]) for one in service.store["sessions"] if "at" not in one}
+        shown = [] if other_sessions.hiding_nodes(service) else service.store.get("shown", [])
+        return [node.name for node in nodes if not ends_of(node) & seen and node.name not in shown]
+    return [node.name for node in nodes if not _is_shown(node, endpoints, seen)]
+
+
+def _leading_to(endpoints: Endpoints, remotes: tuple) -> list:
+    return [remote for remote in remotes if remote in endpoints]
+
+
+def _is_shown(node: Node, endpoints: Endpoints, seen: set) -> bool:
+    """Whether each store host that ``node`` is connected to shows at least one of those connections."""
+    shown: dict = {}
+    for pair in node.process.sockets:
+        if pair["remote"] in endpoints:
+            server = split(pair["remote"])[0]
+            shown[server] = shown.get(server, False) or split(pair["local"]) in seen
+    return bool(shown) and all(shown.values())
+
+
+def _doubtful(service: Service) -> dict:
+    """The nodes whose connections cannot be told from those of others, and why, as the end of a sentence."""
+    if _kind(service) == STORE:
+        return {}
+    nodes, endpoints = _running(service), _endpoints(service)
+    if _kind(service) == NODES:
+        others = {node.name: _leading_to(endpoints, node.process.connected_others) for node in nodes}
+        return {
+            name: f"another process on its host is connected to {', '.join(found)}"
+            for name, found in others.items()
+            if found
+        }
+    known, addresses_of = AddressSet(list(service.request.known_clients)), _own_addresses(service)
+    found = {}
+    for node in nodes:
+        for address in sorted(addresses_of(node)):
+            sharing = [name for name, addresses in service.request.other_clients.items() if address in addresses]
+            if sharing:
+                found[node.name] = f"it connects from {address}, which is an address of {', '.join(sharing)} too"
+            elif address in known:
+                found[node.name] = f"it connects from {address}, which is said to be another client's"
+    return found
+
+
+def _not_identified(service: Service) -> list:
+    """The services that may be this one under another name.
+
+    An unfinished run has checked this before it invalidated the store. If a service leaves TimeLock or its namespace,
+    the counter shows whether other clients use it.
+    """
+    weighed = service.record.unfinished and service.invalidated
+    return [] if weighed or service.request.direction != MIGRATE else list(service.request.unidentified)
+
+
+def _connected_unidentified(service: Service) -> list:
+    own = set().union(*map(_own_addresses(service), _running(service)))
+    seen = {session["address"] for session in _unknown(service)} - own
+    return [name for name in _not_identified(service) if seen & set(service.request.other_clients[name])]
+
+
+def known_clients(service: Service) -> list:
+    """The client addresses that are known or accepted not to belong to this service."""
+    doubtful = [] if service.request.accept_unproven else _not_identified(service)
+    others = service.request.other_clients
+    known = (addresses for name, addresses in others.items() if name not in doubtful)
+    return sorted({*service.request.known_clients}.union(*known))
+
+
+def seen_by(service: Service) -> dict:
+    """For each node, which probes see it now; ``sessions`` is the store's view."""
+    if "sessions" not in service.store or not service.whole:
+        return {}
+    hidden = {*blind(service), *_doubtful(service)}
+    return {
+        node.name: {"process": node.running, "sessions": node.running and node.name not in hidden}
+        for node in service.nodes
+    }
+
+
+def sessions_seen(service: Service) -> list:
+    """The nodes that have a session at the store, or had one before a run stopped them.
+
+    What a finished run saw counts only for a node that is down now.
+    """
+    recalled = [node.name for node in service.nodes if service.record.unfinished or node.is_down]
+    earlier = [name for name in service.record.get("sessions_seen", []) if name in recalled]
+    now = [name for name, proof in seen_by(service).items() if proof["sessions"]]
+    return [name for name in service.names if name in now or name in earlier]
+
+
+def are_recalled(service: Service) -> bool:
+    """Whether only a finished run has seen sessions of the nodes. Their way to the store may have changed since."""
+    is_seen_now = any(proof["sessions"] for proof in seen_by(service).values())
+    return not is_seen_now and (not service.record.unfinished or bool(service.record.get("sessions_recalled")))
+
+
+_WITHOUT = "timelock_accept_unproven takes the reason for going without; a forgotten node may then go unnoticed."
+_IDENTIFY = (
+    "Fix what the plan says of {0}. Where --limit leaves it out, make a plan of all services (plan.yml with"
+    " timelock_plan_file), and apply that one. Or vouch for it, which proves nothing: for the group of the service that"
+    " is refused here, name the addresses of the nodes of {0} in timelock_kvs_known_clients, or accept it with"
+    " timelock_accept_unproven."
+)
+_LOOK_THERE = (
+    "Put every host of the cluster into cassandra_nodes, and make it reachable for Ansible. Where that cannot be,"
+    f" {_WITHOUT}"
+)
+_TELL_APART = (
+    "Give the nodes addresses of their own, stop the other process, or take their addresses out of"
+    f" timelock_kvs_known_clients. Where that cannot be, {_WITHOUT}"
+)
+_OR_A_FENCE = "Where that cannot be, put up a fence (atlasdb_kvs_new_login), which needs no check of the pooler."
+_NAME_THE_POOLER = f"Put {{0}} into the group {GROUP}, with a login that becomes root."
+_LOOK_AT_POOLERS = f"Have every host of the pooler in {GROUP}, reachable, and with ansible_become. {_OR_A_FENCE}"
+_ASK_THE_SPARE = (
+    f"If that pooler is gone, take it out of {spare_poolers.VARIABLE}. Otherwise let the collection's login read its"
+    f" list, or put its host into the group {GROUP}."
+)
+_FENCE_IT = f"Take the nodes' addresses out of timelock_kvs_known_clients, or give them their own. {_OR_A_FENCE}"
+_SAME_WAY = (
+    "Correct hosts, port and database in atlasdb_kvs_overrides, or leave them out: then the collection connects as the"
+    " nodes do."
+)
+_SHOW_IT = {
+    STORE: "Correct hosts, port and database in atlasdb_kvs_overrides. If they are right, and it names another user,"
+    " GRANT pg_read_all_stats to that one.",
+    HOSTS: "Put the machines on which Cassandra itself runs into cassandra_nodes, and correct the store's address.",
+    NODES: "Correct the store's address, or name Cassandra's hosts in cassandra_nodes.",
+}
+_BLIND = {
+    STORE: "The store shows no session of {0}: it is not the one that they use, or the login does not see their"
+    " addresses.",
+    HOSTS: "The store's hosts do not show the connections of {0}: something between them hides whose they are.",
+    NODES: "The host of {0} shows no connection of it to the store: it uses another one, or a network namespace of its"
+    " own.",
+}

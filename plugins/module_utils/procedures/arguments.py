@@ -1,0 +1,203 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The arguments of a service's steps, built from the results that earlier tasks have registered on its nodes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+
+from ..planning.checks.client_migration import AUTOMATED
+from ..planning.facts import MIGRATE, REHEARSE, RENAME, ROLLING, Node
+from ..planning.node_state import NodeState
+from ..proofs import age
+from ..refusal import Refusal
+from ..stores.clients.poolers import GROUP as POOLERS
+from ..stores.clients.sessions import HOSTS, STORE
+
+TO_STOP, FIRST, LATER, ALL = "the nodes that stop", "the first to start", "the later ones", "all nodes"
+"""Whose results a step is given."""
+
+_OF_COORDINATOR = {
+    "lock": "timelock_lock",
+    "quiet": "timelock_quiet",
+    "read": "timelock_bound",
+    "forwarded": "timelock_forwarded",
+    "invalidated": "timelock_invalidated",
+    "restored": "timelock_restored",
+    "read_back": "timelock_after",
+    "failure": "timelock_failure",
+    "chosen": "timelock_chosen",
+    "let_in": "timelock_let_in",
+    "released": "timelock_released",
+}
+"""For each option of handover_step, the variable in which the role keeps it."""
+
+
+def registered(whose: str, settings: Mapping, nodes: Sequence[Mapping], others: Iterable[Mapping]) -> dict:
+    """The options of handover_step, as the role has registered them. ``others`` are the wave's other nodes."""
+    coordinator, known, results = nodes[0], known_so_far(settings, nodes), node_results(settings, nodes)
+    if known["plan"].get("in_the_way", {}).get("sessions"):
+        known["logins_in_wave"] = _logins_in(known["kvs"].get("database"), others)
+    of_nodes = {what: (results["all"] if whose == ALL else results)[what] for what in _REGISTERED}
+    started = {FIRST: results["started_first"], LATER: results["started_later"]}.get(whose, results["all"]["started"])
+    return {
+        **{option: coordinator.get(variable) for option, variable in _OF_COORDINATOR.items()},
+        **of_nodes,
+        "known": known,
+        "started": started,
+        "sights": results["all"]["sights"],
+        "serving": coordinator.get("timelock_serving") or coordinator.get("timelock_serving_first"),
+    }
+
+
+def _logins_in(database: str | None, nodes: Iterable[Mapping]) -> list:
+    configs = (node.get("atlasdb_look", {}).get("config") or {} for node in nodes)
+    stores = ((one.get("login"), one.get("shared", {}).get("kvs", {})) for one in configs)
+    return [login for login, kvs in stores if database and kvs.get("database") == database]
+
+
+def known_so_far(settings: Mapping, nodes: Sequence[Mapping]) -> dict:
+    """The service's ``settings``, and what its preparation has found out until now. Holds the store's password.
+
+    ``nodes`` are the variables of its nodes, the coordinator's first. A service may fail at any point, and is then put
+    back with what is known by then.
+    """
+    coordinator = nodes[0]
+    plan, lock = _plan(settings, coordinator), coordinator.get("timelock_lock", {})
+    looks = [node.get("atlasdb_look", {}) for node in nodes]
+    known = {
+        **settings,
+        "plan": plan,
+        "namespace": plan.get("namespace"),
+        "left_namespace": plan.get("renamed_from") or plan.get("namespace"),
+        "fenced": plan.get("todo") in (MIGRATE, REHEARSE) and plan.get("rehearsal") != ROLLING and bool(plan["fence"]),
+        "first_nodes": _first_nodes(settings, plan),
+        "has_stop_hook": any(look.get("has_stop_hook") for look in looks),
+        "kvs": looks[0].get("kvs", {}),
+        "obeyed_epoch": max((look.get("probe", {}).get("epoch") or {}).get("epoch", 0) for look in looks),
+        "epoch": lock.get("epoch", 0),
+    }
+    if "epoch" in lock:
+        operator = f"{lock['holder']['user']}@{lock['holder']['host']}"
+        known["run"] = {"operator": operator, **{key: known[key] for key in ("run_id", "epoch", "playbook")}}
+    staged = coordinator.get("timelock_staged", {})
+    if "at" in staged and not staged.get("failed"):
+        seen = coordinator["timelock_intent"]["document"].get("sessions_seen", [])
+        known.update(_session_rules(settings, plan, seen), down_since=staged["at"])
+    return known
+
+
+def _plan(settings: Mapping, coordinator: Mapping) -> Mapping:
+    return coordinator.get("timelock_now", {}).get("services", {}).get(settings["service"], {})
+
+
+def _first_nodes(settings: Mapping, plan: Mapping) -> Sequence[str]:
+    """One node starts first, to try the new configuration. A client that migrates itself always starts alone.
+
+    All start together in a rollback, and where a node has served so before: one that fails keeps no other down.
+    """
+    migrates_itself = settings.get("direction") == MIGRATE and settings.get("way") == AUTOMATED
+    is_tried = plan.get("resuming") and (plan["renamed"] if plan["todo"] == RENAME else plan["has_served"])
+    if (settings.get("start_together") or is_tried or plan.get("renames_back")) and not migrates_itself:
+        return settings["nodes"]
+    return plan.get("start_first") or settings["nodes"][:1]
+
+
+def _session_rules(settings: Mapping, plan: Mapping, seen: Sequence[str]) -> dict:
+    """What a look at the store's sessions can prove, and how long to wait. ``seen`` are the nodes it showed before."""
+    # Nodes that an earlier run has started have sessions again, which stay.
+    all_are_down = len(plan["nodes_to_stop"]) == len(plan["nodes"])
+    all_were_seen = set(plan["nodes_to_stop"]) <= set(seen)
+    # On the store's hosts, a forgotten client at the address of another service counts as that service.
+    kind, pooled = settings["view"]["kind"], settings["view"].get("pooler", {}).get("idle")
+    shows_all = (kind == STORE and not pooled) or (kind == HOSTS and not settings["other_clients"])
+    may_miss_clients = all_are_down and not (all_were_seen and shows_all and not plan.get("sessions_recalled"))
+    return {
+        "all_are_down": all_are_down,
+        "all_were_seen": all_were_seen,
+        "may_miss_clients": may_miss_clients,
+        "session_wait": settings["session_wait"] if all_are_down else 0,
+        "quiet_wait": max(float(settings["quiet_seconds"]), float(settings["idle_seconds"]) if may_miss_clients else 0),
+    }
+
+
+def node_results(settings: Mapping, nodes: Sequence[Mapping]) -> dict:
+    """The results of each task of the role atlasdb, as lists in the order of the ``nodes``; see the filter's RETURN."""
+    coordinator = nodes[0]
+    plan = _plan(settings, coordinator)
+    by_name = dict(zip(settings["nodes"], nodes))
+    to_stop = [by_name[name] for name in plan.get("nodes_to_stop", [])]
+    results = _results(to_stop)
+    results["stopped"] = [stop or _failed_hook(node) for stop, node in zip(results["stopped"], to_stop)]
+    of_all = _results(nodes)
+    started = [node.get("atlasdb_online", {}) for node in nodes]
+    first = len(_first_nodes(settings, plan))
+    # The first nodes skip the task that starts the others, and Ansible registers that in place of their start.
+    serving = coordinator.get("timelock_serving_first")
+    of_all["started"] = [serving] * first + started[first:] if serving and not serving.get("failed") else started
+    of_all["sights"] = [_sight(node) for node in nodes]
+    ages = [age(proof["taken"]) for stop in results["stopped"] for proof in stop.get("proofs", [])]
+    return {
+        **results,
+        "started_first": started[:first],
+        "started_later": started[first:],
+        "all": of_all,
+        "proof_age": max(ages, default=0),
+    }
+
+
+def _failed_hook(variables: Mapping) -> dict:
+    """The result of a node that has not come to its stop, if its own tasks before the stop have failed."""
+    failure = variables.get("timelock_failure")
+    if not failure or failure["code"] != "unexpected":
+        return {}
+    return Refusal("hook-failed", f"atlasdb_before_stop_tasks failed: {failure['msg'].rstrip('.')}.").result()
+
+
+def _sight(variables: Mapping) -> dict:
+    """Whether a node ``serves`` by its last look between two turns, and its ``state``; or why that look failed."""
+    seen = variables.get("atlasdb_seen", {})
+    if "process" not in seen:
+        return dict(seen)
+    node = Node.of({"name": "", "look": {"probe": seen, "ports": variables["atlasdb_look"]["ports"]}})
+    state = seen["health"]["detail"] if node.running and node.healthy is False else seen["manager_state"]
+    return {"serves": node.serves, "state": state, "node": NodeState.of(node)._asdict()}
+
+
+_REGISTERED = {
+    "staged": "atlasdb_staged",
+    "stopped": "atlasdb_offline",
+    "configured": "atlasdb_configured",
+    "put_back": "atlasdb_put_back",
+    "tried": "atlasdb_tried",
+}
+
+
+def _results(nodes: Sequence[Mapping]) -> dict:
+    return {what: [node.get(variable, {}) for node in nodes] for what, variable in _REGISTERED.items()}
+
+
+def store_host_looks(settings: Mapping, nodes: Sequence[Mapping], hostvars: Mapping) -> list[dict]:
+    """What the ``nodes`` of a service have last seen on the hosts of its store."""
+    looks = [node.get("timelock_host_looks", {}) for node in nodes] if settings["view"]["kind"] == HOSTS else []
+    return host_looks(looks, hostvars)
+
+
+def host_looks(results: Iterable[Mapping], hostvars: Mapping) -> list[dict]:
+    """The looks at hosts' sockets, from the registered results of tasks that loop over host names."""
+    items = [item for result in results for item in result.get("results") or []]
+    return [_host_look(item, hostvars[item["item"]]) for item in items]
+
+
+def _host_look(item: Mapping, variables: Mapping) -> dict:
+    host = item["item"]
+    wrong = item.get("failed") or item.get("unreachable") or item.get("skipped")
+    seen = {} if wrong else {key: item[key] for key in ("sockets", "listening", "addresses", "taken")}
+    why = str(item.get("found") or item.get("msg") or "no reason given").rstrip(".") if wrong else None
+    if POOLERS in variables.get("group_names", []):
+        seen.update(pooler=True, servers=item.get("servers", []))
+        if str(variables.get("ansible_connection")).rpartition(".")[2] == "local":
+            seen["is_local"] = True
+    return {"host": host, "address": variables.get("ansible_host", host), "failed": why, **seen}

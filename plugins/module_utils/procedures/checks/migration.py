@@ -1,0 +1,243 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The judgements between the steps of a handover: each reads results of modules, and refuses or goes on."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ...bound import ACTIVE, INVALIDATED
+from ...identity import later_identity
+from ...planning.ansible_errors import AGAIN, do_for
+from ...planning.checks import manual_migration
+from ...planning.checks.client_migration import require_done, require_told, said_since
+from ...planning.checks.numbers import behind, contradiction, of_left_namespace
+from ...planning.facts import REFUSED, never_held
+from ...proofs import age
+from ...refusal import CODES, Refusal
+from ...stores.bound_changes import another_number, require_in_time
+from ...stores.lock import describe
+from ...timelock.servers import in_common
+from ..failure_messages import hook_undone
+from ..records import Result, Seen, ServicePlan
+from .rollback import require_answer
+from .start_proofs import Evidence, Start, proved
+
+
+def require_planned(plan: ServicePlan) -> None:
+    """Refuse unless the plan of a service, made anew, still holds."""
+    if plan.todo == REFUSED:
+        first, *others = plan.refusals
+        more = "".join(f" Also {refusal['msg']}" for refusal in others)
+        raise Refusal(first["code"], first["found"], first["do"] + more)
+
+
+def _number(store: Result, repairing: str | None = None) -> int:
+    """The bound or backup of a store that is usable or being repaired. Raises a Refusal for any other state."""
+    if store.get("code") and not (repairing and store["code"] == manual_migration.MISPLACED):
+        raise Refusal(store["code"], store["reason"])
+    return int(store["bound"] if store["state"] == ACTIVE else store["backup"])
+
+
+def _kept(store: Result, repairing: str | None = None) -> int:
+    """Like _number, for a store that is read back; 0 if the service began on TimeLock, as occurs only in a rename."""
+    return 0 if never_held(store) else _number(store, repairing)
+
+
+def require_timelock_above(plan: ServicePlan, fresh: int) -> None:
+    """Refuse unless TimeLock is above the backup of an invalidated store, and above what it gave out before."""
+    witnesses = of_left_namespace(list(plan.corroboration), list(plan.renamed))
+    store = {"state": plan.store, "backup": plan.backup, "corroboration": witnesses}
+    wrong = behind(store, plan.record, fresh, bool(plan.repairing))
+    if wrong:
+        raise Refusal(wrong.code, wrong.found, manual_migration.DO if plan.repair else None)
+
+
+def proofs_of_nodes(nodes: Sequence[str], results: Sequence[Result]) -> list[Result]:
+    """Require that a task and its hook have succeeded on every node, and return the proofs that it took."""
+    require_succeeded(nodes, results)
+    require_hooks_done(hooks_undone(nodes, results))
+    return [proof for result in results for proof in result.get("proofs") or []]
+
+
+def require_succeeded(nodes: Sequence[str], results: Sequence[Result]) -> None:
+    """Refuse unless a task has succeeded on every node."""
+    if len(results) != len(nodes):
+        raise Refusal(
+            "node-lost",
+            f"Only {len(results)} of {len(nodes)} nodes have answered in this step.",
+            "Find the missing node in Ansible's output above, make it reachable, then run the playbook again.",
+        )
+    for node, result in zip(nodes, results):
+        if not result or result.get("skipped"):
+            raise Refusal("node-lost", f"The node {node} was left out of this step.")
+        if result.get("unreachable"):
+            found = f"{node} does not answer: {result.get('msg', 'no reason given')}."
+            raise Refusal("node-lost", found, do_for(result, AGAIN))
+        if result.get("failed"):
+            if result.get("code") in CODES:
+                raise Refusal(result["code"], f"{node}: {result['found']}", result["do"])
+            raise Refusal("node-lost", f"{node} failed: {result.get('msg', 'no reason given')}.", do_for(result, AGAIN))
+
+
+def hooks_undone(nodes: Sequence[str], starts: Sequence[Result]) -> list[str]:
+    """The nodes whose tasks after the start have failed, each with the reason."""
+    return [undone for undone in map(hook_undone, nodes, starts) if undone]
+
+
+def require_hooks_done(undone: Sequence[str]) -> None:
+    """Refuse if there are nodes whose tasks after the start are ``undone``."""
+    if undone:
+        raise Refusal("hook-failed", f"atlasdb_after_start_tasks failed on {'; '.join(undone)}.")
+
+
+def require_moved(node: str, moved: bool, timelock: Result) -> None:
+    """Refuse unless the namespace has ``moved`` since ``node`` serves. ``timelock`` is the check that waited for it."""
+    if not moved:
+        require_answer(timelock, "fresh_timestamp", "timelock-unreachable")
+        found = f"{node} serves, but it takes no timestamps from its namespace on TimeLock."
+        raise Refusal("node-not-on-timelock", found)
+
+
+def require_within_limit(plan: ServicePlan, elapsed: float, limit: float) -> None:
+    """Refuse if a service that can still be put back has been down for longer than its ``limit``.
+
+    A service cannot be put back once a node was started to migrate itself: giving up would only prolong its outage.
+    """
+    if plan.store == ACTIVE and not plan.own_begun:
+        require_in_time(elapsed, limit)
+
+
+def ts_of(plan: ServicePlan, store: Result, fresh: int | None = None) -> int:
+    """TS. No other known number may exceed it.
+
+    TimeLock's ``fresh`` timestamp, if given, must exceed the punches of nodes that are on TimeLock already. The store
+    must be the one that the run wrote its intent into.
+    """
+    lost = store["state"] == ACTIVE and _was_on_timelock(plan)
+    later_identity((store["record"] or {}).get("identity") or {}, store["identity"])
+    ts = _number(store, plan.repairing)
+    wrong = contradiction(store, store["record"], fresh, lost)
+    if wrong:
+        raise wrong
+    return ts
+
+
+_MARGIN_SECONDS = 30.0
+"""The validity that a proof must have left to count as young."""
+
+
+def are_young(proofs: Sequence[Result], max_age: float) -> bool:
+    """Whether the proofs will still count in a moment. In a large wave the first are old when the last are taken."""
+    limit = max(max_age - _MARGIN_SECONDS, max_age / 2)
+    return all(0 <= age(proof["taken"]) <= limit for proof in proofs)
+
+
+def handed_over(plan: ServicePlan, store: Result, expected: Result, fresh: int) -> Result:
+    """The handover with which clients may start: the store is invalidated at TS, and TimeLock above it.
+
+    The lock must still belong to the run that read TS, since the handover is that run's. A store without transactions
+    can apply an invalidation after the lock was lost, and the new holder may have found the store active.
+    """
+    later_identity(expected["identity"], store["identity"])
+    number, ts = _kept(store), _kept(expected, plan.repairing)
+    if store["state"] != INVALIDATED:
+        raise Refusal("store-reactivated", f"The store is {store['state']} again, with the bound {number}.")
+    if number != ts:
+        raise Refusal(
+            "bound-moved",
+            f"The store is invalidated at {number}, but this run has read {ts} as TS, the bound after the stop.",
+        )
+    if fresh <= ts:
+        raise Refusal(
+            "timelock-behind",
+            f"TimeLock's fresh timestamp {fresh} is not above TS, the store's bound after the stop, which is {ts}.",
+        )
+    wrong = behind(store, None, fresh)
+    if wrong:
+        raise wrong
+    record, (run_id, epoch) = store["record"] or {}, _lock(store)
+    if (run_id, epoch) != _lock(expected):
+        found = f"The service is held by {describe(record.get('holder'))} since TS was read."
+        raise Refusal("operator-lock-lost", found)
+    return {"run_id": run_id, "epoch": epoch, "namespace": record.get("namespace"), "ts": str(ts)}
+
+
+def may_migrate_itself(plan: ServicePlan, evidence: Evidence, expected: Result) -> Start:
+    """The handover that lets a client start and invalidate its store itself. The store must still be at TS.
+
+    The client's invalidation takes no arguments from us, so this check requires every proof that an invalidation does.
+    """
+    number, ts = _number(evidence.store), _number(expected)
+    if number != ts:
+        raise another_number(number, ts)
+    return proved(plan, evidence, plan.nodes if evidence.store["state"] == ACTIVE else None, ts)
+
+
+def migrated_itself(plan: ServicePlan, store: Result, expected: Result, fresh: int) -> Result:
+    """Verify that a started client has done the handover as the collection would have. Nothing is taken on trust."""
+    ts = _number(expected)
+    require_answer(store, "state", "kvs-unreachable")
+    require_done(store, ts)
+    return handed_over(plan, store, expected, fresh)
+
+
+def require_logged(plan: ServicePlan, log: list[str], log_before: list[str], ts: int) -> None:
+    """Refuse unless the new lines of the client's ``log`` tell of its migration at ``ts``."""
+    require_told(said_since(log, log_before), plan.version, plan.identity["type"], ts)
+
+
+def _lock(store: Result) -> tuple[str | None, int | None]:
+    """Who had the lock when the store was read: the run, and its epoch."""
+    record = store["record"] or {}
+    return (record.get("holder") or {}).get("run_id"), record.get("epoch")
+
+
+def way_by_store(
+    plan: ServicePlan, lock: Seen, store: Result, expected: Result, raised: Result, starts: Sequence[Result]
+) -> str:
+    """The way of a service after a failed step, chosen by the store's current state and not by the step."""
+    if not lock.succeeded:
+        return "untouched"
+    if store.get("failed") or raised.get("failed"):
+        return "unknown"
+    if store["state"] == ACTIVE and not store["code"]:
+        if _number(store) < _read_before(plan, expected):
+            return "older"
+        # A node that was started to migrate itself may do so at any moment.
+        if (store["record"] or {}).get("own_migration"):
+            return "itself"
+        return "reactivated" if _may_be_on_timelock(plan, starts) else "back"
+    if store["state"] == INVALIDATED and not store["code"]:
+        return "forward"
+    return "repair" if store["code"] == manual_migration.MISPLACED else "unknown"
+
+
+def _may_be_on_timelock(plan: ServicePlan, starts: Sequence[Result]) -> bool:
+    """Whether a node may run on TimeLock: this run has tried to start one, or an earlier one had.
+
+    The store was invalidated then, and is active again: a failover lost the write, or an older copy was restored.
+    """
+    return any(start and not start.get("skipped") for start in starts) or _was_on_timelock(plan)
+
+
+def _was_on_timelock(plan: ServicePlan) -> bool:
+    """Whether an earlier run has put a node on TimeLock."""
+    embedded = plan.nodes if plan.embedded is None else plan.embedded
+    return len(plan.nodes_to_stop) < len(plan.nodes) or len(embedded) < len(plan.nodes)
+
+
+def _read_before(plan: ServicePlan, expected: Result) -> int:
+    """The highest number that this run has read of the store: nodes that start below it issue timestamps again."""
+    return max(int(number or 0) for number in (plan.bound, plan.backup, expected.get("bound"), expected.get("backup")))
+
+
+def require_one_cluster(node: str, used: Sequence[str], timelock: Result) -> None:
+    """Refuse unless a server that the node uses names the leader that issued a timestamp through the new list."""
+    leader = timelock["leader"]
+    if not in_common(list(used), [one["url"] for one in timelock["nodes"] if one["leader_seen"] == leader]):
+        found = f"The new list may be another cluster: of the servers that {node} uses ({', '.join(used)}), none is in"
+        found += f" that list and names {leader} as the leader of its namespace."
+        raise Refusal("config-other-timelock", found, "Bring one of them into service, then run the playbook again.")

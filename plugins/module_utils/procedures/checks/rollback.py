@@ -1,0 +1,132 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The judgements between the steps of a rollback."""
+
+from __future__ import annotations
+
+from ...bound import ACTIVE, parse_number
+from ...planning.checks.numbers import issued, of_left_namespace
+from ...planning.checks.record_checks import of_another_way
+from ...planning.facts import MIGRATE, RENAME
+from ...refusal import Refusal
+from ...stores.lock import describe
+from ..records import Result, Seen, ServicePlan
+
+
+def require_answer(result: Result, key: str, code: str) -> None:
+    """Raise a Refusal if a look's ``result`` lacks ``key``, with the result's own code or else ``code``."""
+    if key not in result:
+        found = result.get("found") or result.get("msg") or "No reason given."
+        raise Refusal(result.get("code") or code, found, result.get("do"))
+
+
+def require_one_way(document: Result, direction: str) -> None:
+    """With the lock taken, refuse if the record's ``document`` has an unfinished run in another direction.
+
+    The plan checks this too, but another run may have held the service between the plan and the lock.
+    """
+    if document.get("unfinished"):
+        refusal = of_another_way(document.get("direction", MIGRATE), direction, document["service"])
+        if refusal:
+            raise refusal
+
+
+_BEFORE_ANY_NODE = ("prepare", "quiet_stop", "rename_read", "fast_forward", "rename_read_back")
+"""Steps of the way back and of a rename in which no node has its new configuration yet."""
+
+
+def retreat(plan: ServicePlan | None, lock: Seen, step: str, direction: str) -> str:
+    """The way of a service whose rollback or rename failed in ``step``: it is put back if no node was configured yet.
+
+    A node that had its old configuration before any run began does not count as configured.
+    """
+    if not lock.succeeded:
+        return "untouched"
+    if plan and step in _BEFORE_ANY_NODE:
+        untouched = not (plan.live or (plan.resuming and plan.embedded) or plan.renamed)
+        # Until every node obeys this run, all that is known of them is what the plan has seen.
+        overtaken = step == "prepare" and _may_be_overtaken(plan, lock.document)
+        # A migration that has never had a serving node leaves nothing to put back.
+        stranded = plan.resuming and not plan.has_served
+        if untouched and not (overtaken or stranded):
+            return "back"
+    return "half_renamed" if _direction(direction, lock.document) == RENAME else "as_left"
+
+
+def _may_be_overtaken(plan: ServicePlan, document: Result) -> bool:
+    """Whether a node may have got its new file after the ``plan`` looked at it.
+
+    Another run may have held the service before this run took the lock and read the ``document``. An unfinished run
+    that held nodes may also have sent a command that arrived late.
+    """
+    seen = {key: value for key, value in (plan.record or {}).items() if key not in ("epoch", "holder")}
+    return seen != document or bool(document.get("unfinished") and "held" in plan.modes.values())
+
+
+def _direction(of_run: str, document: Result) -> str:
+    """The direction in which the service is left. Another unfinished run may have taken a different one."""
+    began = document.get("direction", MIGRATE) if document.get("unfinished") else MIGRATE
+    return of_run if began == MIGRATE else began
+
+
+def reverse_to(plan: ServicePlan, fresh: int, margin: str) -> int:
+    """The minimum bound to restore: TimeLock's fresh timestamp plus the margin.
+
+    Raises Refusal ``reverse-timelock-lost`` where TimeLock is below what is known to have been given out.
+    """
+    require_above_known(plan, fresh, "reverse-timelock-lost")
+    return fresh + parse_number(margin, "margin")
+
+
+def require_above_known(plan: ServicePlan, fresh: int, code: str) -> None:
+    """Raise Refusal ``code`` unless the ``fresh`` timestamp is above every timestamp known to be issued."""
+    witnesses = of_left_namespace(list(plan.corroboration), list(plan.renamed))
+    for source, number in issued(plan.backup, witnesses, plan.record):
+        if number >= fresh and not plan.live:
+            found = f"TimeLock's fresh timestamp {fresh} is not above one that was issued before: {source} is {number}."
+            raise Refusal(code, found)
+
+
+def require_given_back(plan: ServicePlan, store: Result, restored: int | str, guard: tuple[str, int]) -> None:
+    """Refuse unless the bound is live, guarded and not below the ``restored`` one, and ``guard`` has the lock still."""
+    record = store["record"] or {}
+    if not store["guarded"] and not (store["state"] == ACTIVE and plan.store == ACTIVE):
+        raise Refusal("bound-moved", f"The store is {store['state']}, with bound {store['bound']}: it is not live.")
+    if int(store["bound"]) < int(restored):
+        found = f"The store's bound is {store['bound']}, although the rollback has set it to {restored}."
+        raise Refusal("bound-moved", found)
+    holder = record.get("holder") or {}
+    if (holder.get("run_id"), record.get("epoch")) != guard:
+        raise Refusal("operator-lock-lost", f"The service is held by {describe(record.get('holder'))}.")
+
+
+def raise_to(plan: ServicePlan, bound: int, fresh: int, margin: str, raised: bool) -> int | None:
+    """The new bound if TimeLock is not at least half the margin below the current one; else None.
+
+    If the bound was ``raised`` already, a second raise is refused. The bound is not raised under nodes that an earlier
+    run has started, since they would not survive that; TimeLock then only has to be below it.
+    """
+    serving = plan.live and not plan.nodes_to_stop
+    distance = 1 if serving else parse_number(margin, "margin") // 2
+    if fresh + distance <= int(bound):
+        return None
+    if raised or serving:
+        found = f"TimeLock is still in use: it is at {fresh}, too close to the bound {bound} that the rollback has set."
+        raise Refusal("timelock-not-quiet", found, _STOP_FIRST if serving else None)
+    return reverse_to(plan, fresh, margin)
+
+
+_STOP_FIRST = (
+    "Find who still takes timestamps of the namespace, and stop that. The bound is not raised while nodes serve, so "
+    "stop every node of the service, then run reverse.yml again, which raises it and starts them."
+)
+
+
+def require_use(node: str, store: Result, set_to: int) -> None:
+    """Raise a Refusal if the first ``node`` has taken no block above the bound that the rollback has ``set_to``."""
+    require_answer(store, "bound", "kvs-unreachable")
+    if store["bound"] is None or int(store["bound"]) <= set_to:
+        found = f"{node} serves, but it takes no timestamps from its store: the bound stays at {store['bound']}."
+        raise Refusal("node-unhealthy", found, "Read the node's log and fix the cause, then run reverse.yml again.")

@@ -1,0 +1,26 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What the coordinator of a service in the first wave does before the second wave may begin."""
+
+from __future__ import annotations
+
+import time
+
+from ..planning.node_state import NodeState
+from ..planning.outputs.steadiness import not_all_up
+from .coordinator import Do
+from .records import Given, Seen
+
+
+def watch(do: Do, given: Given, seen: Seen) -> None:
+    """Wait until the nodes should have served for timelock_steady_seconds."""
+    time.sleep(max(0.0, given.released.ended + given.known.steady_seconds - time.time()))
+
+
+def steady(do: Do, given: Given, seen: Seen) -> None:
+    """Refuse unless every node serves still, and has not been restarted."""
+    states = {node: NodeState(**sight.get("node", {})) for node, sight in zip(given.known.nodes, given.sights)}
+    if wrong := not_all_up(states, given.known.steady_seconds):
+        raise wrong

@@ -1,0 +1,150 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The module handover_check: the judgements of the steps, by name and with a module's options."""
+
+from __future__ import annotations
+
+from ..timelock.servers import in_order
+from . import failure_messages as failed_service
+from .checks import migration as judgements
+from .checks import rollback as reverse_checks
+from .checks import start_proofs
+from .checks.start_proofs import Evidence
+from .records import Seen, ServicePlan
+
+
+def handover_check(params: dict, check_mode: bool) -> dict:
+    """Run the checks in ``that`` in order; see the module's RETURN. Raises the first Refusal."""
+    plan = ServicePlan.of(params["plan"])
+    found = {"changed": False}
+    for name in params["that"]:
+        # The plan names its repair itself. The other checks are told of it by an option.
+        of_check = plan if name == "timelock_above" else plan._replace(repairing=params["repairing"])
+        found.update(_CHECKS[name](of_check, params) or {})
+    return found
+
+
+def _fresh(params: dict) -> int:
+    return int(params["fresh_timestamp"])
+
+
+def _evidence(params: dict) -> Evidence:
+    return Evidence(**{key: params[key] for key in Evidence._fields})
+
+
+def _nodes(_plan: ServicePlan, params: dict) -> dict:
+    proofs = judgements.proofs_of_nodes(params["nodes"], params["results"])
+    judgements.require_moved(next(iter(params["nodes"]), ""), params["moved"], params["later"])
+    return {"proofs": proofs}
+
+
+def _uses_bound(plan: ServicePlan, params: dict) -> dict:
+    found = _nodes(plan, params)
+    if params["store"] is not None:
+        reverse_checks.require_use(params["nodes"][0], params["store"], int(params["expected"]["bound"]))
+    return found
+
+
+def _bound(plan: ServicePlan, params: dict) -> dict:
+    ts = judgements.ts_of(plan, params["store"], _fresh(params) if params["fresh_timestamp"] else None)
+    return {"ts": str(ts), "ts_above": str(ts + 1)}
+
+
+def _migrated_itself(plan: ServicePlan, params: dict) -> dict:
+    handover = judgements.migrated_itself(plan, params["store"], params["expected"], _fresh(params))
+    if params["log"] is not None:
+        judgements.require_logged(plan, params["log"], params["log_before"], int(handover["ts"]))
+    return {"handover": handover}
+
+
+def _way(plan: ServicePlan, params: dict) -> dict:
+    store, expected, raised = (params[key] or {} for key in ("store", "expected", "raised"))
+    return {"way": judgements.way_by_store(plan, Seen.of(params["lock"]), store, expected, raised, params["starts"])}
+
+
+def _left(_plan: ServicePlan, params: dict) -> dict:
+    results = (params[key] for key in ("stops", "results"))
+    return failed_service.left(params["way"], params["nodes"], *results)._asdict()
+
+
+def _retreat(plan: ServicePlan, params: dict) -> dict:
+    lock = Seen.of(params["lock"])
+    return {"way": reverse_checks.retreat(plan if params["plan"] else None, lock, params["step"], params["direction"])}
+
+
+def _given_back(plan: ServicePlan, params: dict) -> dict:
+    store, guard = params["store"], (params["run_id"], params["epoch"])
+    reverse_checks.require_given_back(plan, store, params["expected"]["bound"], guard)
+    raise_to = reverse_checks.raise_to(plan, store["bound"], _fresh(params), params["margin"], bool(params["raised"]))
+    return {"bound": str(store["bound"]), "raise_to": raise_to and str(raise_to)}
+
+
+_CHECKS = {
+    "planned": lambda plan, _params: judgements.require_planned(plan),
+    "timelock_above": lambda plan, params: judgements.require_timelock_above(plan, _fresh(params)),
+    "nodes": _nodes,
+    "in_time": lambda plan, params: judgements.require_within_limit(plan, params["elapsed"], params["limit"]),
+    "bound": _bound,
+    "young": lambda _plan, params: {"young": judgements.are_young(params["proofs"], params["max_proof_age"])},
+    "handed_over": lambda plan, params: {
+        "handover": judgements.handed_over(plan, params["store"], params["expected"], _fresh(params))
+    },
+    "may_migrate_itself": lambda plan, params: judgements.may_migrate_itself(
+        plan, _evidence(params), params["expected"]
+    )._asdict(),
+    "migrated_itself": _migrated_itself,
+    "way": _way,
+    "left": _left,
+    "one_way": lambda _plan, params: reverse_checks.require_one_way(params["lock"]["document"], params["direction"]),
+    "retreat": _retreat,
+    "reverse_to": lambda plan, params: {
+        "at_least": str(reverse_checks.reverse_to(plan, _fresh(params), params["margin"]))
+    },
+    "given_back": _given_back,
+    "uses_bound": _uses_bound,
+    "rename_at": lambda plan, params: {"ts": str(start_proofs.rename_at(plan, _fresh(params)))},
+    "renamed": lambda plan, params: start_proofs.renamed(
+        plan, _evidence(params), _fresh(params), params["earlier"], params["later"]
+    )._asdict(),
+    "other_servers": lambda _plan, params: {"other_servers": in_order(params["used"]) != in_order(params["servers"])},
+    "one_cluster": lambda _plan, params: judgements.require_one_cluster(
+        params["nodes"][0], params["used"], params["later"]
+    ),
+}
+
+ARGUMENT_SPEC = {
+    "that": {"type": "list", "elements": "str", "required": True, "choices": list(_CHECKS)},
+    "plan": {"type": "dict"},
+    "store": {"type": "dict"},
+    "expected": {"type": "dict"},
+    "fresh_timestamp": {"type": "str"},
+    "nodes": {"type": "list", "elements": "str", "default": []},
+    "results": {"type": "list", "elements": "dict", "default": []},
+    "stops": {"type": "list", "elements": "dict", "default": []},
+    "starts": {"type": "list", "elements": "dict", "default": []},
+    "proofs": {"type": "list", "elements": "dict", "default": []},
+    "max_proof_age": {"type": "float", "default": 300.0},
+    "elapsed": {"type": "float"},
+    "limit": {"type": "float"},
+    "moved": {"type": "bool", "default": True},
+    "earlier": {"type": "dict"},
+    "later": {"type": "dict"},
+    "margin": {"type": "str"},
+    "run_id": {"type": "str"},
+    "epoch": {"type": "int"},
+    "timelock_proof": {"type": "dict"},
+    "direction": {"type": "str"},
+    "step": {"type": "str"},
+    "lock": {"type": "dict"},
+    "raised": {"type": "dict"},
+    "way": {"type": "str"},
+    "playbook": {"type": "str", "default": "migrate.yml"},
+    "accept_unproven": {"type": "str"},
+    "repairing": {"type": "str"},
+    "log": {"type": "list", "elements": "str"},
+    "log_before": {"type": "list", "elements": "str", "default": []},
+    "used": {"type": "list", "elements": "str", "default": []},
+    "servers": {"type": "list", "elements": "str", "default": []},
+}

@@ -1,0 +1,201 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The steps of a handover: their titles, what the coordinator does in each, and their order on each way.
+
+The report, the progress output and handover_step use this table. A unit holds the role's task files to it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from typing import NamedTuple
+
+from ..planning.checks.client_migration import AUTOMATED
+from ..planning.facts import MIGRATE, MOVES, NEW_LIST, REHEARSE, RENAME, REVERSE, ROLLING
+from . import failure as put_back
+from . import fence, first_wave, migrate, rehearsal, rolling
+from . import rollback as reverse
+from .arguments import ALL, FIRST, LATER, TO_STOP
+from .coordinator import Do
+from .records import Given, Seen
+
+
+class Task(NamedTuple):
+    """One task of the coordinator. handover_step knows it by the name of its function."""
+
+    take: Callable[[Do, Given, Seen], None]
+    effect: str | None = None
+    """The only module by which it may change something."""
+    nodes: str = TO_STOP
+    """Whose results of earlier tasks it is given."""
+
+
+class Step(NamedTuple):
+    title: str
+    short: str
+    """The title for narrow spaces."""
+    tasks: tuple[Task, ...] = ()
+    """The coordinator's tasks, except those that an earlier line of the table has."""
+
+
+_RECORD, _FORWARD, _LOGIN = "handover_record", "timelock_fast_forward", "kvs_login"
+_INVALIDATE, _RESTORE = "timestamp_invalidate", "timestamp_restore"
+
+PUT_BACK = "put_back"
+"""The point at which services with a failed step are put back, or left held."""
+
+STEPS = {
+    "prepare": Step(
+        "Prepare", "Prepare", (Task(migrate.lock, _RECORD), Task(migrate.prepare, _RECORD), Task(migrate.staged))
+    ),
+    "stop": Step("Hold, stop, prove offline", "Hold and stop", (Task(fence.gone), Task(fence.shut_out, _LOGIN))),
+    "read": Step("Read TS", "Read TS", (Task(migrate.read, _RECORD),)),
+    "fast_forward": Step("Fast-forward TimeLock to TS", "Fast-forward", (Task(migrate.fast_forward, _FORWARD),)),
+    "invalidate": Step("Invalidate the old timestamp service", "Invalidate", (Task(migrate.invalidate, _INVALIDATE),)),
+    "read_back": Step("Read back", "Read back", (Task(migrate.read_back),)),
+    "restart_first": Step(
+        "Configure, and restart one node", "Restart one", (Task(migrate.restart_first, None, FIRST),)
+    ),
+    "own_migration": Step(
+        "Configure, restart one node, and see how it has migrated", "Own migration",
+        (Task(migrate.let_migrate, _RECORD), Task(migrate.migrated, None, FIRST)),
+    ),
+    "restart_others": Step("Configure and restart the other nodes", "Restart others"),
+    "report": Step("Report", "Report", (Task(migrate.report, _RECORD, LATER),)),
+
+    "quiet_stop": Step("Hold, stop, prove offline", "Hold and stop", (Task(reverse.quiet_stop),)),
+    "reverse_configure": Step("Configure for embedded timestamps", "Configure"),
+    "reverse_restore": Step(
+        "Make the bound live, above TimeLock", "Restore",
+        (Task(reverse.reverse_restore, _RESTORE), Task(reverse.reverse_raise, _RESTORE), Task(fence.let_in, _LOGIN)),
+    ),
+    "reverse_start_first": Step("Start the nodes", "Start", (Task(reverse.reverse_start_first, None, FIRST),)),
+    "reverse_start_others": Step(
+        "See that all nodes serve", "All serve", (Task(reverse.reverse_start_others, None, FIRST),)
+    ),
+    "reverse_report": Step(
+        "Open the store, and report", "Open, report",
+        (Task(reverse.reverse_open, _RESTORE), Task(reverse.reverse_report, _RECORD)),
+    ),
+
+    "rename_read": Step(
+        "Take the last timestamp of the old namespace", "Read the last", (Task(reverse.rename_read, _RECORD),)
+    ),
+    "rename_read_back": Step("Read back", "Read back", (Task(reverse.rename_read_back),)),
+    "rename_report": Step("Report", "Report"),
+
+    "node_by_node": Step("Restart one node after the other", "Node by node", (Task(rolling.turn, None, ALL),)),
+    "list_report": Step("Report", "Report", (Task(rolling.list_report, _RECORD, ALL),)),
+    "try_hold": Step("Try to start the held nodes", "Try the hold"),
+    "start_as_before": Step("Start the nodes as before", "Start as before", (Task(rehearsal.as_before, None, ALL),)),
+    "rehearsal_report": Step("Report", "Report", (Task(rehearsal.rehearsal_report, _RECORD, ALL),)),
+
+    "give_up": Step(
+        "Give up the start on TimeLock", "Give up",
+        (Task(put_back.give_up, _INVALIDATE), Task(put_back.unlock, _RECORD)),
+    ),
+    "prepare_back": Step("Prepare the rollback", "Prepare rollback"),
+    "steady": Step(
+        "See that the nodes stay up", "Stay up", (Task(first_wave.watch), Task(first_wave.steady, None, ALL))
+    ),
+    PUT_BACK: Step(
+        "Put back", "Put back", (Task(put_back.put_back, _RESTORE, ALL), Task(put_back.leave, _RECORD, ALL))
+    ),
+}  # fmt: skip
+"""The steps by the name that the journal has for them."""
+
+TASKS = {task.take.__name__: task for step in STEPS.values() for task in step.tasks}
+
+SHORT = {name: step.short for name, step in STEPS.items()}
+
+STOPS = ("stop", "quiet_stop")
+
+STARTS = (*put_back.FIRST_STARTS, "reverse_start_first", "start_as_before")
+"""The steps that end an outage."""
+
+TURN_BACK = "turn back"
+"""The way back that a migration takes by itself, if its first node does not come to serve."""
+
+RENAME_BACK = "rename back"
+"""The rename to the old namespace that a rename takes by itself, if its first node does not come to serve."""
+
+BACK = ("reverse_configure", "reverse_restore", "reverse_start_first", "reverse_start_others", "reverse_report")
+
+WAYS = {
+    MIGRATE: (
+        "prepare", "stop", "read", "fast_forward", "invalidate", PUT_BACK, "read_back", "restart_first",
+        "restart_others", "report",
+    ),
+    AUTOMATED: ("prepare", "stop", "read", "fast_forward", PUT_BACK, "own_migration", "restart_others", "report"),
+    REVERSE: ("prepare", "quiet_stop", PUT_BACK, *BACK),
+    TURN_BACK: ("give_up", "prepare_back", "quiet_stop", *BACK),
+    RENAME: (
+        "prepare", "quiet_stop", "rename_read", "fast_forward", "rename_read_back", PUT_BACK, "restart_first",
+        "restart_others", "rename_report",
+    ),
+    RENAME_BACK: (
+        "give_up", "prepare_back", "quiet_stop", "rename_read", "fast_forward", "rename_read_back", "restart_first",
+        "rename_report",
+    ),
+    NEW_LIST: ("prepare", "node_by_node", "list_report"),
+    REHEARSE: ("prepare", "stop", "read", "try_hold", "start_as_before", "rehearsal_report"),
+    ROLLING: ("prepare", "node_by_node", "rehearsal_report"),
+}  # fmt: skip
+"""The steps of each way. A service that has failed is put back at the end, and where a way has PUT_BACK."""
+
+
+def steps_of(way: str) -> list:
+    """The steps of ``way``, without PUT_BACK."""
+    return [step for step in WAYS[way] if step != PUT_BACK]
+
+
+def service_ways(services: Mapping[str, Mapping], repair: bool) -> dict[str, str]:
+    """The way of each service that its plan moves. A ``repair`` is never left to the client."""
+    return {name: _way_to_take(plan, repair) for name, plan in services.items() if plan["todo"] in MOVES}
+
+
+def _way_to_take(plan: Mapping, repair: bool) -> str:
+    if plan["rehearsal"] == ROLLING:
+        return ROLLING
+    return AUTOMATED if plan["todo"] == MIGRATE and plan["migration"] == AUTOMATED and not repair else plan["todo"]
+
+
+def way_of(todo: str, reached: list) -> str:
+    """The way that a service took, from its plan's ``todo`` and the steps that it ``reached``."""
+    if todo == REHEARSE and "node_by_node" in reached:
+        return ROLLING
+    if todo in (REVERSE, RENAME, NEW_LIST, REHEARSE):
+        return todo
+    return AUTOMATED if "own_migration" in reached else MIGRATE
+
+
+def called_as(direction: str, rehearsing: bool, repair: bool) -> str:
+    """The playbook that a run was called by, which is the one to call again."""
+    of_migration = "rehearse.yml" if rehearsing else "repair.yml" if repair else "migrate.yml"
+    return {REVERSE: "reverse.yml", RENAME: "rename_namespace.yml", NEW_LIST: "server_list.yml"}.get(
+        direction, of_migration
+    )
+
+
+def title(step: str, way: str = MIGRATE) -> str:
+    """The title of a step, with its number on that way."""
+    steps = steps_of(way)
+    if step not in steps:
+        return SHORT.get(step, step)
+    return f"{steps.index(step) + 1}/{len(steps)} {STEPS[step].title}"
+
+
+_OF_THE_COORDINATOR = (
+    "read", "fast_forward", "restart_first", "report", "reverse_restore", "reverse_report", "rename_read",
+    "rename_report", "list_report", "rehearsal_report",
+)  # fmt: skip
+
+
+def for_role(way: str) -> dict:
+    """The task file of ``way`` as the one of its ``files``, its steps ``by_all`` nodes, and their ``titles``."""
+    steps = steps_of(way)
+    titles = {step: f"({number}/{len(steps)}) {STEPS[step].title}" for number, step in enumerate(steps, 1)}
+    by_all = [step for step in steps if step not in _OF_THE_COORDINATOR]
+    return {"files": [way.replace(" ", "_")], "by_all": by_all, "titles": titles}

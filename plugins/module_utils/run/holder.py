@@ -1,0 +1,118 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Who holds a service's lock: the process of a run on a controller, and whether it is gone.
+
+Containers and copies of one image share a host name, so the boot id and the PID namespace identify the machine.
+"""
+
+from __future__ import annotations
+
+import getpass
+import os
+import socket
+import time
+from calendar import timegm
+from multiprocessing import parent_process
+
+from ..proofs import boot_id
+from ..refusal import Refusal
+from .life_sign import has_ceased, is_kept
+
+
+def user_name() -> str:
+    """The user's name, or the uid if it has no name, as in a container run with an arbitrary uid."""
+    try:
+        return getpass.getuser()
+    except (KeyError, OSError):
+        return f"uid-{os.getuid()}"
+
+
+YOUNG_SECONDS = 3600.0
+"""A successful run holds a service for less than this time."""
+
+_SINCE = "%Y-%m-%dT%H:%M:%SZ"
+
+
+def _start_of(pid: int) -> str | None:
+    """The start time of process ``pid`` in clock ticks since the boot, or None where it does not run."""
+    try:
+        with open(f"/proc/{pid}/stat", encoding="utf-8", errors="replace") as source:
+            fields = source.read().rpartition(")")[2].split()
+        # An orphan that has ended stays a zombie until process 1 waits for it, which in a container may be never.
+        return None if (fields[0], fields[17]) == ("Z", "1") else fields[19]
+    except (OSError, IndexError):
+        return None
+
+
+def _pid_namespace() -> str | None:
+    """The PID namespace of this process; None if the system does not report it."""
+    try:
+        return os.readlink("/proc/self/ns/pid")
+    except OSError:
+        return None
+
+
+def holder_of(run_id: str, pid: int) -> dict:
+    """The record's holder entry for the run ``run_id``, whose controller process is ``pid`` on this machine."""
+    return {
+        "run_id": run_id,
+        "user": user_name(),
+        "host": socket.gethostname(),
+        "pid": pid,
+        "start": _start_of(pid),
+        "boot_id": boot_id(),
+        "pid_namespace": _pid_namespace(),
+        "since": time.strftime(_SINCE, time.gmtime()),
+    }
+
+
+def holder_of_worker(run_id: str) -> dict:
+    """The holder entry for the run ``run_id``, whose controller process has forked this worker.
+
+    Raises Refusal ``operator-lock-lost`` if the controller has ended: the new parent process is not part of the run.
+    """
+    forked_by = parent_process()
+    run = forked_by.pid if forked_by else os.getpid()
+    holder = holder_of(run_id, run)
+    if forked_by and os.getppid() != run:
+        raise Refusal(
+            "operator-lock-lost", f"The run {run_id} has ended: its process {run} is gone.", "Run the playbook again."
+        )
+    return holder
+
+
+def is_young(holder: dict) -> bool:
+    """Whether ``holder`` took the lock within the last YOUNG_SECONDS, by the clocks of its controller and this one."""
+    try:
+        since = timegm(time.strptime(holder["since"], _SINCE))
+    except (KeyError, TypeError, ValueError):
+        return False
+    return time.time() - since < YOUNG_SECONDS
+
+
+def holder_lives(holder: dict) -> bool:
+    """Whether the process of ``holder`` runs here, or a process of its run keeps its life sign. False in any doubt."""
+    here = holder_of("", os.getpid())
+    is_here = all(here[place] and holder.get(place) == here[place] for place in ("boot_id", "pid_namespace"))
+    if is_here and holder.get("start") and _start_of(int(holder["pid"])) == holder["start"]:
+        return True
+    return is_kept(holder.get("life_sign"))
+
+
+def holder_gone(holder: dict) -> bool:
+    """Whether ``holder`` was a run of this user on this boot of this machine, and its process does not run any more.
+
+    The life sign tells whether a run in another container is gone. The answer is False in any doubt.
+    """
+    here = holder_of("", os.getpid())
+
+    def shares(*places: str) -> bool:
+        return all(holder.get(place) and holder[place] == here[place] for place in places)
+
+    if not shares("user", "boot_id"):
+        return False
+    if not shares("host", "pid_namespace") or not holder.get("start"):
+        return has_ceased(holder.get("life_sign"))
+    return _start_of(int(holder["pid"])) != holder["start"]

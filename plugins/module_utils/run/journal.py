@@ -1,0 +1,224 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The append-only journal of a run.
+
+A line of JSON is written before and after every effect, and at every look at a store or at TimeLock.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import json
+import os
+import socket
+import time
+from collections import defaultdict
+from collections.abc import Iterator
+from datetime import datetime, timezone
+
+from .. import sizes
+from ..stores.session_names import words
+from .holder import user_name
+
+EFFECTS = {
+    "handover_record": "record",
+    "client_config": "configure",
+    "node_offline": "stop",
+    "kvs_login": "fence",
+    "timelock_fast_forward": "fast-forward",
+    "timestamp_invalidate": "invalidate",
+    "timestamp_restore": "restore",
+    "node_online": "start",
+}
+"""The journal's name for each module that playbooks use to change something outside the controller."""
+
+LOOKS = {
+    "fleet_plan": "plan",
+    "timestamp_info": "store",
+    "kvs_sessions_info": "sessions",
+    "timelock_info": "timelock",
+}
+"""The journal's name for each module that looks at a store or at TimeLock in a handover."""
+
+BEGUN = "begun"
+SEEN = "seen"
+CHANGED = "changed"
+UNCHANGED = "unchanged"
+REFUSED = "refused"
+UNKNOWN = "unknown"
+"""The outcomes of an effect. UNKNOWN is no answer, or a failure without a code, so anything may have happened."""
+
+_TOLD = (
+    "code", "found", "before", "after", "epoch", "holder", "fresh_timestamp", "started", "ended", "accepted_unproven",
+    "standbys",
+)  # fmt: skip
+_TOLD_OF_A_LOOK = (
+    "code", "found", "state", "store", "bound", "backup", "corroboration", "fresh_timestamp", "leader", "unseen",
+    "standbys",
+)  # fmt: skip
+_TOLD_OF_A_PROOF = ("kind", "node", "seen_before", "detail", "fresh_timestamp", "listening", "health", "timelock")
+
+_NOT_TOLD_OF_A_PLAN = ("table", "diff_lines", "changed", "boot_id", "invocation")
+
+_TURN_SECONDS = 2.0
+
+_SHORT = ("time", "step", "node", "effect", "came", "code")
+
+_OF_EVERY_LINE = ("time", "service", "step", "came")
+
+
+def entry(effect: str, who: dict, result: dict | None = None) -> dict:
+    """A journal line for the start of ``effect``, or for its ``result``. ``who`` has run, service, node and step."""
+    line = {**_line(who), "effect": effect, "came": BEGUN if result is None else _end(result)}
+    if result is None:
+        return line
+    told = {key: result[key] for key in _TOLD if result.get(key) is not None}
+    diff, seen = result.get("diff"), result.get("seen")
+    if isinstance(diff, dict) and isinstance(diff.get("after"), dict):
+        told["after"] = diff["after"]
+    if isinstance(seen, dict):
+        told["before"] = {**{key: seen.get(key) for key in ("listening", "connected")}, "pids": _pids(seen)}
+    return {**line, **told, **_proofs(result)}
+
+
+def look_entry(look: str, who: dict, result: dict, seconds: float) -> dict:
+    """A journal line for a ``look`` that took ``seconds``: what it saw, or why it failed."""
+    seen = (result.get("services") or {}).get(who["service"]) or {} if look == LOOKS["fleet_plan"] else result
+    came = SEEN if _end(result) in (CHANGED, UNCHANGED) else _end(result)
+    told = {key: seen[key] for key in _TOLD_OF_A_LOOK if seen.get(key) is not None}
+    if result.get("sessions"):
+        told["sessions"] = words(result["sessions"])
+    return {**_line(who), "look": look, "took": round(seconds, 3), "came": came, **told, **_proofs(result)}
+
+
+def with_plan(line: dict, plan: dict, settings: dict) -> dict:
+    """The journal ``line`` of a service's planning, with the ``plan`` and ``settings`` that a report needs.
+
+    A killed run leaves them nowhere else. ``settings`` are as in ``handover_report``.
+    """
+    return {**line, "plan": {key: value for key, value in plan.items() if key not in _NOT_TOLD_OF_A_PLAN}, **settings}
+
+
+def _line(who: dict) -> dict:
+    return {**who, "by": f"{user_name()}@{socket.gethostname()}"}
+
+
+def _iso(seconds: float) -> str:
+    return datetime.fromtimestamp(seconds, timezone.utc).isoformat(timespec="milliseconds")
+
+
+def _end(result: dict) -> str:
+    if result.get("failed") or result.get("unreachable"):
+        return REFUSED if result.get("code") and not result.get("fate_unknown") else UNKNOWN
+    return CHANGED if result.get("changed") else UNCHANGED
+
+
+def _proofs(result: dict) -> dict:
+    given = [*(result.get("proofs") or [result.get("proof")]), result.get("timelock_proof")]
+    proofs = [_proof(proof) for proof in given if proof]
+    return {"proofs": proofs} if proofs else {}
+
+
+def _proof(proof: dict) -> dict:
+    told = {key: proof[key] for key in _TOLD_OF_A_PROOF if proof.get(key) is not None}
+    if "pids" in proof:
+        told["pids"] = _pids(proof)
+    if "taken" in proof:
+        told["taken"] = _iso(proof["taken"]["wall"])
+    return told
+
+
+def _pids(seen: dict) -> list:
+    return [process["pid"] for process in seen.get("pids") or []]
+
+
+def append(path: str, line: dict) -> None:
+    """Append ``line`` with the time to the journal in one write. Raises OSError.
+
+    An effect's line is synced, so that it survives a crash of the machine.
+    """
+    path = _as_an_option(path)
+    os.makedirs(os.path.dirname(path), mode=0o700, exist_ok=True)
+    descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o600)
+    try:
+        with _in_turn(descriptor):
+            text = json.dumps({"time": _iso(time.time()), **line}, default=str)
+            os.write(descriptor, f"{text}\n".encode())
+        if "effect" in line:
+            os.fsync(descriptor)
+    finally:
+        os.close(descriptor)
+
+
+def _as_an_option(path: str) -> str:
+    """``path`` with ~ and $HOME expanded, as Ansible does for the report's folder, which holds the journal."""
+    return os.path.expanduser(os.path.expandvars(path))
+
+
+@contextlib.contextmanager
+def _in_turn(descriptor: int) -> Iterator[None]:
+    """Lock the journal, so that lines are in time order.
+
+    The block runs unlocked if a suspended writer keeps the lock, or the file system has no locks.
+    """
+    deadline = time.monotonic() + _TURN_SECONDS
+    while True:
+        try:
+            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            if time.monotonic() < deadline:
+                time.sleep(0.001)
+                continue
+        except OSError:
+            pass
+        break
+    yield
+    with contextlib.suppress(OSError):
+        fcntl.flock(descriptor, fcntl.LOCK_UN)
+
+
+def read(path: str, service: str | None = None) -> list:
+    """The lines of a journal, except those truncated by a crash or a full disk; empty if there is no file.
+
+    With ``service``, lines that do not name it are not parsed: a fleet's journal is long. Raises OSError, also for a
+    journal past its limit.
+    """
+    named = b"" if service is None else json.dumps(service).encode()
+    lines = []
+    try:
+        with sizes.opened(_as_an_option(path), sizes.JOURNAL) as file:
+            for text in (text for text in file if named in text):
+                with contextlib.suppress(ValueError, RecursionError):
+                    lines.append(json.loads(text.decode(errors="replace")))
+    except FileNotFoundError:
+        return []
+    return [line for line in lines if isinstance(line, dict) and all(key in line for key in _OF_EVERY_LINE)]
+
+
+def by_service(lines: list) -> dict:
+    """The lines grouped by service. An unknown name gives an empty list."""
+    found = defaultdict(list)
+    for line in lines:
+        found[line["service"]].append(line)
+    return found
+
+
+def short(lines: list, service: str) -> list:
+    """The effects of a run on ``service``, in order, one item each. An effect with no recorded end stays BEGUN."""
+    effects: list = []
+    for line in lines:
+        if line["service"] != service or "effect" not in line:
+            continue
+        told = {key: line[key] for key in _SHORT if key in line}
+        if line["came"] != BEGUN:
+            begun = [one for one in effects if _same(one, told) and one["came"] == BEGUN]
+            effects = [one for one in effects if one not in begun]
+        effects.append(told)
+    return effects
+
+
+def _same(one: dict, other: dict) -> bool:
+    return all(one[key] == other[key] for key in ("step", "node", "effect"))

@@ -1,0 +1,254 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The record of a service on Cassandra: one row in the keyspace ``atlasdb_timelock`` of its own cluster.
+
+Each service has its own table there, named after its keyspace, because services have separate logins, and none may use
+a table that another created.
+
+Each change is a compare-and-set on epoch, holder and document, so one of two concurrent changes is refused. After a
+lost answer the record is read again, and the change is repeated if it was not applied.
+"""
+
+from __future__ import annotations
+
+import json
+import time
+import uuid
+
+from ...proofs import Guard
+from ...refusal import Refusal
+from .. import lock
+from ..interface import Record
+from . import cluster as cassandra_cluster
+from .connection import CassandraConnection
+from .rights import RECORD_KEYSPACE, missing_rights
+from .row import TABLE
+
+SETTLE_SECONDS = 45
+_SCHEMA_SECONDS = 10
+_PAUSE_SECONDS = 0.3
+
+
+class CassandraRecord:
+    """The record of the bound in ``keyspace``."""
+
+    def __init__(self, connection: CassandraConnection, keyspace: str):
+        self._connection = connection
+        self._keyspace = keyspace
+        self._key = f"{keyspace}.{TABLE}"
+        self._table = f'{RECORD_KEYSPACE}."{keyspace}"'
+
+    def missing_rights(self) -> list:
+        """See Store.missing_rights."""
+        has_keyspace = cassandra_cluster.replication(self._connection, RECORD_KEYSPACE) is not None
+        return missing_rights(self._connection, self._keyspace, has_keyspace, has_keyspace and self._exists())
+
+    def at_risk(self) -> Refusal | None:
+        """See Store.record_at_risk."""
+        there = cassandra_cluster.replication(self._connection, RECORD_KEYSPACE)
+        own = cassandra_cluster.replication(self._connection, self._keyspace)
+        if there is None or own is None:
+            return None
+        nodes = cassandra_cluster.nodes_by_datacentre(self._connection)
+        if covers(there, own, nodes):
+            return None
+        return Refusal(
+            "kvs-record-at-risk",
+            f"The keyspace {RECORD_KEYSPACE}, which holds the records of runs, has fewer copies than {self._keyspace}: "
+            f"{_shown(there)} against {_shown(own)}.",
+            "While no playbook works on a service of this cluster, run: "
+            f"ALTER KEYSPACE {RECORD_KEYSPACE} WITH replication = {_shown(together([there, own], nodes))}; "
+            f"then, on each of its nodes, since the new copies are empty: nodetool repair --full {RECORD_KEYSPACE}",
+        )
+
+    def read(self) -> Record | None:
+        """See Store.record."""
+        return self._find() if self._exists() else None
+
+    def take_lock(self, holder: dict, service: str, take_over: str | None, above: int, planned: int | None) -> Record:
+        """See Store.take_lock."""
+        self._prepare()
+
+        def attempt(before: Record | None) -> Record | None:
+            if not lock.must_take(before, service, holder["run_id"], take_over, planned):
+                return before
+            after = Record(lock.next_epoch(before, above), holder, before.document if before else {})
+            return after if self._replace(before, after) else None
+
+        return self._settled(attempt)
+
+    def note(self, guard: Guard, changes: dict, release: bool) -> Record:
+        """See Store.note. A repeated release by the same guard succeeds without a change."""
+
+        def attempt(before: Record | None) -> Record | None:
+            if release and before and not before.holder and before.document.get("released") == lock.released_by(guard):
+                return before
+            lock.require_guard(before, guard)
+            after = lock.noted(before, guard, changes, release)
+            return after if self._replace(before, after) else None
+
+        return self._settled(attempt)
+
+    def _prepare(self) -> None:
+        """Find the record's table, or create it.
+
+        Cassandra lists a keyspace or table that another run is creating a moment before it can be used.
+        """
+        deadline = time.monotonic() + _SCHEMA_SECONDS
+        while True:
+            try:
+                if self._exists():
+                    self._find()
+                else:
+                    self._create()
+                return
+            except Refusal as refusal:
+                if refusal.code != "kvs-unreachable" or time.monotonic() > deadline:
+                    raise
+            time.sleep(_PAUSE_SECONDS)
+
+    def _exists(self) -> bool:
+        return cassandra_cluster.table_id(self._connection, RECORD_KEYSPACE, self._keyspace) is not None
+
+    def _create(self) -> None:
+        """Raises Refusal ``kvs-denied``, ``bound-absent``, and ``kvs-record-at-risk``."""
+        missing = self.missing_rights()
+        if missing:
+            raise Refusal(
+                "kvs-denied",
+                "The login may not keep the record of the service.",
+                f"As a database administrator, run: {'; '.join(missing)}.",
+            )
+        replication = cassandra_cluster.replication(self._connection, self._keyspace)
+        if replication is None:
+            raise Refusal("bound-absent", f"There is no keyspace {self._keyspace}.")
+        if cassandra_cluster.replication(self._connection, RECORD_KEYSPACE) is None:
+            self._create_keyspace(replication)
+        refusal = self.at_risk()
+        if refusal:
+            raise refusal
+        # The fixed id keeps two concurrent runs from creating two tables with the same name.
+        table_id = uuid.uuid3(uuid.UUID(int=0), self._table)
+        self._connection.define(
+            f"CREATE TABLE IF NOT EXISTS {self._table}"
+            " (bound text PRIMARY KEY, epoch bigint, holder text, document text)"
+            # Reads do not wait for a dead node, which its peers take 20 s to notice.
+            f" WITH id = '{table_id}' AND speculative_retry = 'ALWAYS'"
+        )
+
+    def _create_keyspace(self, replication: dict) -> None:
+        """Create the records' keyspace with enough replicas for every service of the cluster, since all share it."""
+        others = [
+            cassandra_cluster.replication(self._connection, keyspace) or replication
+            for keyspace in cassandra_cluster.keyspaces(self._connection)
+            if cassandra_cluster.table_id(self._connection, keyspace, TABLE)
+        ]
+        enough = together([replication, *others], cassandra_cluster.nodes_by_datacentre(self._connection))
+        self._connection.define(f"CREATE KEYSPACE IF NOT EXISTS {RECORD_KEYSPACE} WITH replication = {_shown(enough)}")
+
+    def _find(self) -> Record | None:
+        """The record. If a quorum has none, a read at ALL fills any empty replicas.
+
+        Replicas are empty if somebody raised the keyspace's replication without a repair.
+        """
+        record = self._read()
+        if record is None:
+            self._connection.look(f"SELECT * FROM {self._table} WHERE bound = %s", (self._key,), everywhere=True)
+            record = self._read()
+        return record
+
+    def _read(self) -> Record | None:
+        rows = self._connection.look(
+            f"SELECT epoch, holder, document FROM {self._table} WHERE bound = %s", (self._key,), serial=True
+        )
+        if not rows:
+            return None
+        row = rows[0]
+        return Record(row["epoch"], json.loads(row["holder"]) if row["holder"] else None, json.loads(row["document"]))
+
+    def _replace(self, before: Record | None, after: Record) -> bool:
+        """Replace ``before`` with ``after`` by compare-and-set, and return whether that was applied."""
+        written = (after.epoch, _text(after.holder), _text(after.document))
+        if before is None:
+            return self._connection.compare_and_set(
+                f"INSERT INTO {self._table} (bound, epoch, holder, document) VALUES (%s, %s, %s, %s) IF NOT EXISTS",
+                (self._key, *written),
+            )
+        return self._connection.compare_and_set(
+            f"UPDATE {self._table} SET epoch = %s, holder = %s, document = %s WHERE bound = %s"
+            " IF epoch = %s AND holder = %s AND document = %s",
+            (*written, self._key, before.epoch, _text(before.holder), _text(before.document)),
+        )
+
+    def _settled(self, attempt) -> Record:
+        """Call ``attempt(current record)`` until it returns the new record.
+
+        A failed condition or a lost answer is retried until a read shows that the change is done or not allowed.
+        """
+        deadline = time.monotonic() + SETTLE_SECONDS
+        while True:
+            try:
+                after = attempt(self._read())
+                if after is not None:
+                    return after
+                problem = Refusal("operator-locked", "The record of the service changed again and again.")
+            except Refusal as refusal:
+                if refusal.code != "kvs-unreachable":
+                    raise
+                problem = Refusal(refusal.code, refusal.found, "Run again when the store answers.")
+            if time.monotonic() > deadline:
+                raise problem
+            time.sleep(_PAUSE_SECONDS)
+
+
+def _shown(replication: dict) -> str:
+    """``replication`` in the syntax of CREATE KEYSPACE."""
+    return "{" + ", ".join(f"'{name}': '{value}'" for name, value in replication.items()) + "}"
+
+
+def _text(value: dict | None) -> str | None:
+    return None if value is None else json.dumps(value, sort_keys=True)
+
+
+BY_DATACENTRE = "org.apache.cassandra.locator.NetworkTopologyStrategy"
+ANYWHERE = "SimpleStrategy"
+
+
+def covers(replication: dict, other: dict, nodes: dict) -> bool:
+    """Whether ``replication`` protects rows against loss at least as well as ``other``."""
+    if replication == other:
+        return True
+    if len(nodes) > 1 and _is_anywhere(replication):
+        return False
+    copies = _copies(replication, nodes)
+    return all(copies[datacentre] >= number for datacentre, number in _copies(other, nodes).items())
+
+
+def together(replications: list, nodes: dict) -> dict:
+    """A replication that covers all of ``replications``, which must not be empty."""
+    if all(one == replications[0] for one in replications):
+        return replications[0]
+    copies = [_copies(one, nodes) for one in replications]
+    most = {datacentre: max(one[datacentre] for one in copies) for datacentre in sorted(nodes)}
+    return {"class": BY_DATACENTRE, **{datacentre: str(number) for datacentre, number in most.items() if number}}
+
+
+def _is_anywhere(replication: dict) -> bool:
+    return str(replication.get("class")).endswith(ANYWHERE)
+
+
+def _copies(replication: dict, nodes: dict) -> dict:
+    """The number of replicas per data centre; with SimpleStrategy, the most that each could hold."""
+    anywhere = replication.get("replication_factor") if _is_anywhere(replication) else None
+    return {
+        datacentre: min(number, _number(anywhere or replication.get(datacentre, 0)))
+        for datacentre, number in nodes.items()
+    }
+
+
+def _number(factor: object) -> int:
+    """The number of full replicas. Since 4.0, ``3/1`` means that one of three is transient."""
+    whole, _slash, passing = str(factor).partition("/")
+    return int(whole) - int(passing or 0)

@@ -1,0 +1,234 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A key-value service on Cassandra: see the interface for what each method promises."""
+
+from __future__ import annotations
+
+import re
+import time
+
+from ...bound import ABSENT, ACTIVE, AMBIGUOUS, INVALIDATED, StoreState
+from ...proofs import Guard
+from ...refusal import Refusal
+from .. import lock
+from ..bound_changes import (
+    another_number,
+    is_restored,
+    next_bound,
+    require_openable,
+    require_restorable,
+    require_usable,
+)
+from ..interface import PUNCH_TABLE, Change, Finding, LoginChange, LoginState, Record, Store, unseen
+from . import cluster as cassandra_cluster
+from . import punch as cassandra_punch
+from . import row as cassandra_row
+from . import thrift as cassandra_thrift
+from .connection import THRIFT_PORT, CassandraConnection, NotUnderstood, Unsettled
+from .login import CassandraLogins
+from .record import CassandraRecord
+from .rights import missing_use
+from .row import TABLE, Cell, Cells
+
+SETTLE_SECONDS = 45
+_PAUSE_SECONDS = 0.3
+_KEYSPACE = re.compile(r"^[A-Za-z0-9_]{1,48}\Z")
+
+
+class CassandraStore(Store):
+    """The bound is one partition of one table, and each effect on it is one conditional batch.
+
+    The record is another partition, so the batch cannot check it. The lock is therefore read just before the batch. A
+    batch that still arrives late finds a different value and fails its condition.
+    """
+
+    def __init__(self, kvs: dict):
+        self._keyspace = kvs.get("keyspace") or ""
+        if not _KEYSPACE.match(self._keyspace):
+            raise Refusal("config-invalid", f"The keyspace {self._keyspace!r} is not one that Cassandra could have.")
+        self._hosts = kvs.get("hosts") or []
+        self._thrift_port = kvs.get("thrift_port") or THRIFT_PORT
+        self._connection = CassandraConnection(kvs)
+        self._record = CassandraRecord(self._connection, self._keyspace)
+        self._logins = CassandraLogins(kvs, self._connection, self._record)
+
+    def close(self) -> None:
+        self._connection.close()
+
+    def identity(self) -> dict:
+        return {
+            "type": "cassandra",
+            **cassandra_cluster.cluster(self._connection),
+            "keyspace": self._keyspace,
+            "table": TABLE,
+            "table_id": self._table_id(),
+        }
+
+    def read(self) -> StoreState:
+        return self._look()[0]
+
+    def corroboration(self) -> list:
+        manual = cassandra_row.decode(self._look()[1].manual)
+        punched = cassandra_punch.highest(self._connection, self._keyspace)
+        witnesses = (("column 0x7472 of the timestamp table", manual), (PUNCH_TABLE, punched))
+        return [{"source": source, "number": number} for source, number in witnesses if number is not None]
+
+    def rows_at(self, times: list, count: int) -> list:
+        return cassandra_punch.rows(self._connection, self._keyspace, times, count)
+
+    def bound_written(self) -> int | None:
+        rows = self._connection.look(cassandra_row.writing(self._keyspace), quorum=True) if self._table_id() else []
+        return rows[0]["written"] // 1000 if rows and rows[0]["written"] else None
+
+    def missing_rights(self) -> list:
+        return self._record.missing_rights()
+
+    def record_at_risk(self) -> Refusal | None:
+        return self._record.at_risk()
+
+    def other_ports(self, used: set[int]) -> list[Finding]:
+        if self._thrift_port not in used:
+            return []
+        return cassandra_thrift.same_cluster(self._connection, self._hosts, self._thrift_port)
+
+    def filled_table(self) -> str | None:
+        return cassandra_cluster.filled_table(self._connection, self._keyspace)
+
+    def sessions(self, ignore: list) -> list:
+        is_own = self._connection.tells_own()
+        return [
+            client
+            for client in cassandra_cluster.cql_clients(self._connection)
+            if not is_own(client) and {"user": client["user"], "application": client["application"]} not in ignore
+        ]
+
+    def session_view(self) -> dict:
+        return {
+            "complete": False,
+            "own": [{"address": address, "port": port} for address, port in self._connection.own_addresses()],
+            "addresses": [member.address for member in cassandra_cluster.members(self._connection)],
+            "ports": [self._connection.port, self._thrift_port],
+        }
+
+    def invalidate(self, expected_bound: int, guard: Guard | None) -> Change:
+        def decide(state: StoreState, cells: Cells) -> str | None:
+            require_usable(state)
+            _require_number(state, expected_bound)
+            return None if state.state == INVALIDATED else cassandra_row.invalidating(self._keyspace, cells)
+
+        return self._effect(guard, decide)
+
+    def repair(self, expected_bound: int, guard: Guard | None) -> Change:
+        def decide(state: StoreState, cells: Cells) -> str | None:
+            if state.code != "bound-manual-backup":
+                require_usable(state)
+            _require_number(state, expected_bound)
+            return cassandra_row.repairing(self._keyspace, cells) if state.code else None
+
+        return self._effect(guard, decide)
+
+    def restore(self, at_least: int, guard: Guard | None, raise_only: bool = False, guarded: bool = False) -> Change:
+        def decide(state: StoreState, cells: Cells) -> str | None:
+            require_restorable(state, raise_only, guarded)
+            if is_restored(state, at_least, guarded):
+                return None
+            number = next_bound(state, at_least, self._record.read())
+            return cassandra_row.restoring(self._keyspace, cells, number, guarded)
+
+        return self._effect(guard, decide)
+
+    def open_up(self, guard: Guard | None) -> Change:
+        def decide(state: StoreState, cells: Cells) -> str | None:
+            require_openable(state)
+            return cassandra_row.opening(self._keyspace, cells) if state.guarded else None
+
+        return self._effect(guard, decide)
+
+    def _effect(self, guard: Guard | None, decide) -> Change:
+        """Send the statement from ``decide(state, cells)`` until that returns None, when a read shows the change.
+
+        A conditional batch is safe to resend: if the lost one was applied, the new one fails its condition.
+        """
+        deadline = time.monotonic() + SETTLE_SECONDS
+        before, changed, sent, problem = None, False, None, None
+        while True:
+            try:
+                state, cells = self._look()
+                before = before or state
+                if sent and sent != cells:
+                    sent, problem = None, None  # the condition of the sent batch no longer holds
+                statement = decide(state, cells)
+                if statement is None:
+                    return Change(changed, before, state)
+                lock.require_guard(self._record.read(), guard)
+            except Refusal as refusal:
+                raise unseen(refusal) if sent else refusal from None
+            if time.monotonic() > deadline:
+                problem = problem or Refusal("bound-moved", f"The bound keeps changing: {state}.")
+                raise unseen(problem) if sent else problem
+            try:
+                if self._connection.compare_and_set(statement):
+                    changed, sent = True, cells
+            except Unsettled as error:
+                changed, sent, problem = True, cells, error
+                time.sleep(_PAUSE_SECONDS)
+            except Refusal as refusal:
+                if refusal.code != "kvs-unreachable":
+                    raise unseen(refusal) if sent else refusal from None
+                problem = refusal
+                time.sleep(_PAUSE_SECONDS)
+
+    def _look(self) -> tuple:
+        """The state of the bound and its cells, read at SERIAL, which completes any half-finished write."""
+        table = f"{self._keyspace}.{TABLE}"
+        nothing = Cells(None, None, None)
+        if self._table_id() is None:
+            return StoreState(ABSENT, code="bound-absent", reason=f"There is no table {table}."), nothing
+        try:
+            rows = self._connection.look(cassandra_row.selection(self._keyspace), serial=True)
+        except NotUnderstood as refusal:
+            reason = f"{table} is not AtlasDB's table. {refusal.found}"
+            return StoreState(AMBIGUOUS, code="bound-ambiguous", reason=reason), nothing
+        cells = [Cell(row["column1"], row["column2"], row["value"], row["ttl(value)"]) for row in rows]
+        return cassandra_row.classify(table, cells), cassandra_row.cells_of(cells)
+
+    def _table_id(self) -> str | None:
+        return cassandra_cluster.table_id(self._connection, self._keyspace, TABLE)
+
+    def record(self) -> Record | None:
+        return self._record.read()
+
+    def take_lock(
+        self, holder: dict, service: str, take_over: str | None, above: int = 0, planned: int | None = None
+    ) -> Record:
+        return self._record.take_lock(holder, service, take_over, above, planned)
+
+    def note(self, guard: Guard, changes: dict, release: bool) -> Record:
+        return self._record.note(guard, changes, release)
+
+    def login(self, login: str) -> LoginState | None:
+        return self._logins.state(login)
+
+    def missing_use(self, old: str, looker: str) -> list:
+        return missing_use(self._connection, self._keyspace, old)
+
+    def untried(self, login: str) -> str | None:
+        return self._logins.untried(login)
+
+    def put_login(self, login: str, enabled: bool, guard: Guard) -> LoginChange:
+        before = self.require_login(login).counts_as_enabled(enabled)
+        lock.require_guard(self._record.read(), guard)
+        if enabled:
+            require_openable(self.read())
+            self._logins.let_in(login, guard)
+        else:
+            self._logins.shut_out(login, guard)
+        return LoginChange(before, self.require_told(login, enabled), [])
+
+
+def _require_number(state: StoreState, expected: int) -> None:
+    number = state.bound if state.state == ACTIVE else state.backup
+    if number != expected:
+        raise another_number(number, expected)

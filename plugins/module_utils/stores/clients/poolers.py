@@ -1,0 +1,123 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The clients of a PostgreSQL database behind a pooler: the pooler's clients, and whoever goes past it.
+
+A pooler is described by ``ports``, the ports that it serves on each of its hosts, and by ``idle``: the sessions, by
+``user`` and perhaps ``application``, that it may keep although nobody looks at its clients. It has ``consoles`` instead
+if it lists its clients itself. A look is as in cluster_sessions, with the ``servers`` of its host.
+
+Under ``spare`` are the ``ports`` and ``consoles`` of the database's other poolers, which no node is seen to use.
+"""
+
+from __future__ import annotations
+
+import ipaddress
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
+
+from ...addresses import split
+
+GROUP = "postgres_poolers"
+PGBOUNCER = "pgbouncer"
+_LOCAL_SOCKET = -1
+
+
+class PoolerHost(NamedTuple):
+    """The look at a host, and the ports that a pooler serves there."""
+
+    look: Mapping
+    ports: Sequence[int]
+
+    @property
+    def processes(self) -> list[Mapping]:
+        return [one for one in self.look["servers"] if set(one["ports"]) & set(self.ports)]
+
+    @property
+    def is_closed(self) -> bool:
+        """Whether something listens on the ports, and the login does not see which process."""
+        return not self.processes and any(split(end)[1] in self.ports for end in self.look["listening"])
+
+    @property
+    def clients(self) -> list[dict]:
+        """The connections to the pooler, as sessions. Any port of its processes may lead to the database."""
+        ports = {*self.ports}.union(*(one["ports"] for one in self.processes))
+        ends = [(split(one["remote"]), one["local"]) for one in self.look["sockets"] if split(one["local"])[1] in ports]
+        return [{"user": "", "application": "", "address": end[0], "port": end[1], "at": at} for end, at in ends]
+
+    def owns(self, session: Mapping, server: Mapping) -> bool:
+        """Whether ``session`` is the pooler's. It opens sessions at any time, and a look shows none that is younger."""
+        if any(holds(one, self.look, session, server) for one in self.processes):
+            return True
+        address, seconds = session["address"], session.get("seconds")
+        from_there = bool(address) and (address in self.look["addresses"] or is_loopback(address))
+        return from_there and seconds is not None and seconds < server["taken"]["boot"] - self.look["taken"]["boot"]
+
+
+class Clients(NamedTuple):
+    """``sessions`` as in cluster_sessions, the ``hosts`` that were looked at, and sentences on those ``unseen``."""
+
+    sessions: list[dict]
+    hosts: list[PoolerHost]
+    unseen: list[str]
+
+
+def ports_of(pooler: Mapping) -> dict[str, list[int]]:
+    """The ports of ``pooler`` and of its spare ones, by their hosts."""
+    own, spare = pooler["ports"], pooler.get("spare", {}).get("ports", {})
+    return {host: sorted({*own.get(host, []), *spare.get(host, [])}) for host in {**own, **spare}}
+
+
+def of_nodes(pooler: Mapping | None) -> dict | None:
+    """``pooler`` without its spare ones; None if the nodes use none."""
+    own = {key: value for key, value in (pooler or {}).items() if key != "spare"}
+    return own if any(own.values()) else None
+
+
+def clients_behind(pooler: Mapping, told: Sequence[dict], looks: Sequence[Mapping], server: Mapping) -> Clients:
+    """The sessions among ``told`` that are not the pooler's own, and the connections to the pooler.
+
+    ``server`` has the database's ``address``, and in ``taken`` the stamp at which it had ``told`` its sessions.
+    """
+    by_name = {look["host"]: look for look in looks if look.get("pooler")}
+    hosts, unseen = [], []
+    for name, ports in ports_of(pooler).items():
+        if name not in by_name:
+            unseen.append(f"Nobody has looked at the sockets of {name}, where the database has a pooler.")
+        elif by_name[name]["failed"]:
+            unseen.append(f"{name}, in {GROUP}, could not be looked at: {by_name[name]['failed']}.")
+        else:
+            hosts.append(PoolerHost(by_name[name], ports))
+    unseen += [
+        f"The login on {host.look['host']} is not root, and does not see which process serves port {host.ports[0]}."
+        for host in hosts
+        if host.is_closed
+    ]
+    direct = [
+        one
+        for one in told
+        if not any(entry.items() <= one.items() for entry in pooler["idle"])
+        and not any(host.owns(one, server) for host in hosts)
+    ]
+    # One pooler may be the client of the next.
+    onward = {split(end) for host in hosts for one in host.processes for end in one["onward"]}
+    pooled = [one for host in hosts for one in host.clients if (one["address"], one["port"]) not in onward]
+    return Clients(direct + pooled, hosts, unseen)
+
+
+def holds(process: Mapping, look: Mapping, session: Mapping, server: Mapping) -> bool:
+    """Whether ``session`` is one that the ``process`` on the host of ``look`` has opened.
+
+    A local socket has no address to compare. AtlasDB's driver cannot use one, and PgBouncer on the database's host can.
+    """
+    if session["port"] == _LOCAL_SOCKET:
+        may_be_anywhere = not server["address"] or is_loopback(server["address"])
+        is_here = process["beside_postgres"] if may_be_anywhere else server["address"] in look["addresses"]
+        return is_here and process["program"] == PGBOUNCER
+    return (session["address"], session["port"]) in map(split, process["onward"])
+
+
+def is_loopback(address: str) -> bool:
+    """Whether every host has this address, so that it names none."""
+    return ipaddress.ip_address(address).is_loopback

@@ -1,0 +1,151 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Other clients' sessions at a key-value service, from its own list and from the sockets on its hosts.
+
+A look is a result of kvs_sockets_info with ``host`` (its name), ``address`` (from the inventory), and ``failed`` (why
+the look failed, a sentence or None). It has ``pooler`` if the host is one of PostgreSQL's poolers.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from typing import TYPE_CHECKING
+
+from ...addresses import AddressSet, spelled, split
+from ...proofs import stamp_now
+from ...refusal import Refusal
+from ..interface import Store
+from ..session_names import is_named
+from .poolers import clients_behind, ports_of
+
+if TYPE_CHECKING:
+    from .pgbouncer import Console
+
+STORE = "store"
+HOSTS = "hosts"
+NODES = "nodes"
+"""Where the service's sessions are seen: by the store itself, on its hosts, or on the service's own hosts."""
+
+
+def sessions_of(store: Store, ignore: list, looks: list, pooler: dict | None = None) -> dict:
+    """``sessions`` (see Store.sessions) and ``view``: ``kind``, ``addresses``, ``ports``, ``hosts`` and ``unseen``.
+
+    A session known only by its socket has an empty ``user`` and ``application``, and the server's endpoint in ``at``.
+    ``hosts`` names the hosts whose look counts. ``unseen`` has sentences on the hosts that were not inspected.
+    ``ignored`` are the sessions that ``ignore`` names. PostgreSQL adds ``server``, see postgres_server.session_view,
+    and may be behind a ``pooler``, see pooler_sessions.
+    """
+    view = store.session_view()
+    if view["complete"]:
+        nowhere = {"kind": STORE, "addresses": [], "ports": [], "hosts": [], "unseen": []}
+        seen = {**_sorted_out(store.sessions([]), ignore), "view": nowhere}
+        seen["server"] = {**view.get("server", {}), "taken": stamp_now()}
+        return {**seen, **behind(pooler, seen, looks, [])} if pooler else seen
+    addresses = sorted(spelled(address) for address in view["addresses"])
+    place = {"addresses": addresses, "ports": view["ports"]}
+    told = [{**session, "address": spelled(session["address"])} for session in store.sessions([])]
+    seen = _sorted_out(told, ignore)
+    looks = [look for look in looks if not (look.get("pooler") and look["failed"])]
+    counting = [look for look in looks if _covered(look, place)]
+    if not counting and not any(look["failed"] for look in looks):
+        return {**seen, "view": {"kind": NODES, **place, "hosts": [], "unseen": []}}
+    known = {_key(one) for one in told} | {(spelled(one["address"]), one["port"]) for one in view["own"]}
+    shown = {(*_key(one), one["at"]): one for look in counting for one in _sessions(look, place)}
+    seen["sessions"] += [one for one in shown.values() if _key(one) not in known]
+    hosts = sorted(look["host"] for look in counting)
+    return {**seen, "view": {"kind": HOSTS, **place, "hosts": hosts, "unseen": _unseen(looks, place)}}
+
+
+def _sorted_out(told: list, ignore: list) -> dict:
+    ignored = [one for one in told if is_named(one, ignore)]
+    return {"sessions": [one for one in told if one not in ignored], "ignore": ignore, "ignored": ignored}
+
+
+def behind(pooler: dict, seen: Mapping, looks: Sequence[Mapping], entries: Sequence[str]) -> dict:
+    """The ``sessions`` and the ``view`` of what was ``seen`` at PostgreSQL, if it is behind ``pooler``.
+
+    ``entries`` are the endpoints by which nodes reach it, which may be those of a load balancer.
+    """
+    clients = clients_behind(pooler, seen["sessions"], looks, seen["server"])
+    ends = [*map(split, entries), *(split(one["at"]) for one in clients.sessions if "at" in one)]
+    addresses = {address for address, _port in ends}.union(*(host.look["addresses"] for host in clients.hosts))
+    place = {
+        "kind": HOSTS if ports_of(pooler) else STORE,
+        "addresses": sorted(addresses),
+        "ports": sorted({port for _address, port in ends}.union(*ports_of(pooler).values())),
+        "hosts": sorted(host.look["host"] for host in clients.hosts),
+    }
+    return {"sessions": clients.sessions, "view": {**seen["view"], **place, "unseen": clients.unseen, "pooler": pooler}}
+
+
+def listed(consoles: Sequence[Console], seen: Mapping) -> dict:
+    """What was ``seen`` at PostgreSQL, with the clients of the ``consoles`` in place of their poolers' sessions."""
+    pids = set().union(*(console.pids for console in consoles))
+    direct = [one for one in (*seen["sessions"], *seen["ignored"]) if one.get("pid") not in pids]
+    for console in consoles:
+        # One pooler may have been asked under two names.
+        known = {(*_key(one), one["user"], one.get("since")) for one in direct}
+        direct += [one for one in console.clients if (*_key(one), one["user"], one.get("since")) not in known]
+    return {**_sorted_out(direct, seen["ignore"]), "server": {**seen["server"], "taken": stamp_now()}}
+
+
+def with_spare_lists(seen: Mapping, read: Callable[[str], Console]) -> dict:
+    """What was ``seen``, with the clients that the spare poolers of its view list. One that lists none is unseen."""
+    consoles, unseen = [], list(seen["view"]["unseen"])
+    for server in seen["view"].get("pooler", {}).get("spare", {}).get("consoles", []):
+        try:
+            consoles.append(read(server))
+        except Refusal as refusal:
+            unseen.append(refusal.found)
+    return {**seen, **(listed(consoles, seen) if consoles else {}), "view": {**seen["view"], "unseen": unseen}}
+
+
+def strangers(sessions: list, known: AddressSet, view: Mapping) -> list:
+    """The sessions that do not come from ``known``. What PostgreSQL lists is in this database, wherever it is from."""
+    by_address = view["kind"] != STORE and "pooler" not in view
+    return [one for one in sessions if not (by_address or "at" in one) or one["address"] not in known]
+
+
+def _key(session: dict) -> tuple:
+    return (session["address"], session["port"])
+
+
+def _covered(look: dict, place: dict) -> set:
+    """The addresses of the cluster whose sockets a look shows.
+
+    The host's listening addresses, its own addresses and its inventory address all count, since nothing listens while
+    the server is down.
+    """
+    if look["failed"]:
+        return set()
+    listening = {address for address, port in map(split, look["listening"]) if port in place["ports"]}
+    return set(place["addresses"]) & (listening | set(look["addresses"]) | {look["address"]})
+
+
+def _sessions(look: dict, place: dict) -> list:
+    """The connections to the cluster that a look shows.
+
+    A server that listens on all addresses is reachable at every address of its host, not only the advertised one.
+    """
+    listening = set(look["listening"])
+    found = []
+    for pair in look["sockets"]:
+        local, port = split(pair["local"])
+        if port not in place["ports"]:
+            continue
+        everywhere = any(f"{address}:{port}" in listening for address in ("0.0.0.0", "[::]"))
+        if local in place["addresses"] or (everywhere and pair["local"] not in listening):
+            address, remote_port = split(pair["remote"])
+            found.append({"user": "", "application": "", "address": address, "port": remote_port, "at": pair["local"]})
+    return found
+
+
+def _unseen(looks: list, place: dict) -> list:
+    covered = set().union(*(_covered(look, place) for look in looks))
+    missing = [address for address in place["addresses"] if address not in covered]
+    if not missing:
+        return []
+    found = [f"Nobody has looked at the sockets of {', '.join(missing)}, where the store has a node."]
+    return found + [f"{look['host']} could not be looked at: {look['failed']}." for look in looks if look["failed"]]

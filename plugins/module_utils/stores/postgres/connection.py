@@ -1,0 +1,440 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A connection to PostgreSQL that never waits without end, and never guesses what became of a lost commit."""
+
+from __future__ import annotations
+
+import os
+import re
+import socket
+import threading
+import time
+from contextlib import contextmanager
+from functools import partial
+
+from ...printable import brief
+from ...refusal import Refusal
+from ...route import explained
+from ..interface import FateUnknown, stray_space
+from . import standbys as postgres_standbys
+from .parameters import environment, hosts_of, parameters_of
+from .withheld import STARTED, SYSTEM, TIMELINE, rows_of, value_of
+
+try:
+    import psycopg
+    from psycopg import errors
+except ImportError:
+    psycopg = None
+
+APPLICATION_NAME = "atlasdb.timelock"
+CONNECT_TIMEOUT_SECONDS = 5
+LOCK_TIMEOUT_SECONDS = 5
+ANSWER_SECONDS = 20
+SETTLE_SECONDS = 30
+STANDBY_SECONDS = 15
+OLDEST_VERSION = 100000
+
+_BEGIN = (
+    f"SET LOCAL lock_timeout = '{LOCK_TIMEOUT_SECONDS}s';"
+    # A transaction whose client has vanished would keep its locks for hours.
+    " SET LOCAL idle_in_transaction_session_timeout = '60s';"
+    # A row hidden by a policy must be an error: it would look like an empty table.
+    " SET LOCAL row_security = off;"
+    # psycopg cannot parse times in any other style.
+    " SET LOCAL datestyle = 'ISO'"
+)
+_KEEP = (
+    # A wait for a standby that somebody cancels ends as a commit, and with a warning.
+    "; SET LOCAL client_min_messages = warning"
+    # With a weaker setting, a power failure or a failover could lose a change that was already read back.
+    "; SELECT set_config('synchronous_commit', 'on', true)"
+    " WHERE current_setting('synchronous_commit') <> 'remote_apply'"
+)
+
+_WRONG_PASSWORD = re.compile("(password|SASL|LDAP|PAM) authentication failed")
+_OVERRIDES = "atlasdb_kvs_overrides"
+_ADVICE = {
+    "no password supplied": f"Give the database user and password with {_OVERRIDES}.",
+    _WRONG_PASSWORD.pattern: f"Give the right database user and password with {_OVERRIDES}. If they are right, see"
+    " whether the password has expired (VALID UNTIL of the role).",
+    "client certificate|certificate authentication failed": f"Give client_cert and client_key with {_OVERRIDES}, as"
+    " files on the controller.",
+    "pg_hba.conf.*(no encryption|SSL off)": "Allow that address in the server's pg_hba.conf, or name a host that is"
+    f" allowed in timelock_via. If its line there is hostssl, turn TLS on with {_OVERRIDES}.",
+    "pg_hba.conf": "Allow that address in the server's pg_hba.conf, or name a host that is allowed in timelock_via.",
+    'database ".*" does not exist|no such database': f"Correct database, hosts or port with {_OVERRIDES}: they must"
+    " lead to the service's database.",
+    "no such user": f"Add the login to the pooler's list of users, or go past the pooler with port in {_OVERRIDES}.",
+    "is not permitted to log in": f"If a fence has shut that login out, give the collection's own in {_OVERRIDES}."
+    " Otherwise let it in with ALTER ROLE ... LOGIN.",
+    "permission denied for database": "Let the login in with GRANT CONNECT ON DATABASE.",
+    "too many connections for role": "Raise the login's limit with ALTER ROLE ... CONNECTION LIMIT: the collection"
+    f" needs two connections besides those of the nodes. Or give it a login of its own in {_OVERRIDES}.",
+    "too many connections for database": "Raise the database's limit with ALTER DATABASE ... CONNECTION LIMIT: the"
+    " collection needs two connections besides those of the nodes.",
+    "too many clients|remaining connection slots": "End sessions that nobody needs, or raise the server's"
+    " max_connections.",
+    "no more connections allowed": "End clients that nobody needs, or raise the pooler's max_client_conn.",
+    "is not currently accepting connections": "Open the database with ALTER DATABASE ... ALLOW_CONNECTIONS true.",
+    "the database system is": "Wait until the server is up, then run the playbook again.",
+    "server does not support SSL": f"Turn ssl on at the server, or correct sslmode or port in {_OVERRIDES}.",
+    "SSL required": f"Set sslmode in {_OVERRIDES} to require, or to more.",
+    "failed to resolve host|could not translate host name": "Make that name known to the controller, give hosts in"
+    f" {_OVERRIDES}, or name a host that knows it in timelock_via.",
+}
+"""What to do about a connection that was not made, by the words of server, pooler or library. The first one counts."""
+
+
+class ConnectionLost(Refusal):
+    """The connection broke inside a transaction, whose outcome is unknown until it is read back."""
+
+
+class _StandbyAway(Refusal):
+    """Nothing was begun, since its commit could not end."""
+
+
+class PostgresConnection:
+    """Transactions on the database that ``kvs`` names (see arguments.KVS).
+
+    ``watched`` is the name of the table whose lock others may hold; a refusal names who does.
+    """
+
+    def __init__(self, kvs: dict, watched: str, record_schema: str):
+        if psycopg is None:
+            raise Refusal(
+                "controller-requirements",
+                "The Python library psycopg is missing.",
+                "Run: pip install 'psycopg[binary]'.",
+            )
+        for name in ("hosts", "user", "database"):
+            if not kvs.get(name):
+                raise Refusal("config-invalid", f"The store is on PostgreSQL, and kvs.{name} is missing.")
+        self._kvs = kvs
+        self._watched = (watched, record_schema)
+        self.user = kvs["user"]
+        self.where = f"{', '.join(f'{host}:{port}' for host, port in hosts_of(kvs))}/{kvs['database']}"
+        self._notices: list = []
+        self._connection = self._connect()
+
+    def close(self) -> None:
+        self._connection.close()
+
+    @contextmanager
+    def transaction(self, read_only: bool):
+        """One transaction at READ COMMITTED, as its cursor. Nothing is kept of one that does not commit.
+
+        Raises Refusal: ConnectionLost (nobody knows whether it committed), ``kvs-lock-held``, ``kvs-denied``,
+        ``kvs-identity`` where the server takes no writes, ``kvs-unreachable`` for whatever else the server says.
+        """
+        if self._connection.closed:
+            self._connection = self._connect()
+        try:
+            with patience(self._connection), self._connection.transaction():
+                cursor = self._connection.cursor()
+                mode, kept = ("READ ONLY", "") if read_only else ("READ WRITE", _KEEP)
+                cursor.execute(f"SET TRANSACTION ISOLATION LEVEL READ COMMITTED, {mode}; {_BEGIN}{kept}")
+                yield cursor
+        except psycopg.Error as error:
+            raise self._refusal(error) from None
+
+    def read(self, work):
+        """The result of ``work(cursor)``, which writes nothing; tried once more on a connection that was lost."""
+        try:
+            with self.transaction(read_only=True) as cursor:
+                return work(cursor)
+        except ConnectionLost:
+            with self.transaction(read_only=True) as cursor:
+                return work(cursor)
+
+    def write(self, work):
+        """The result of ``work(cursor)``, committed, and confirmed by the synchronous standbys.
+
+        Nothing is begun while these are away: after STANDBY_SECONDS it raises Refusal ``kvs-standby-away``. Raises
+        ConnectionLost if the answer was lost, but only after the lost session has ended, so that the next read sees the
+        final outcome. Raises FateUnknown if that wait fails, or if the commit is on the primary alone.
+        """
+        deadline = time.monotonic() + STANDBY_SECONDS
+        while True:
+            try:
+                return self._write(work)
+            except _StandbyAway:
+                if time.monotonic() > deadline:
+                    raise
+            time.sleep(0.2)
+
+    def standbys(self) -> postgres_standbys.Standbys:
+        """The standbys, as the login itself sees them."""
+
+        def look(cursor) -> postgres_standbys.Standbys:
+            as_itself(cursor)
+            return postgres_standbys.look(cursor)
+
+        return self.read(look)
+
+    def _write(self, work):
+        session, began = None, time.monotonic()
+        try:
+            with self.transaction(read_only=False) as cursor:
+                session = _own_session(cursor)
+                standbys = postgres_standbys.look(cursor)
+                if standbys.away():
+                    raise _StandbyAway(postgres_standbys.AWAY, standbys.away())
+                cursor.execute("RESET ROLE")
+                result = work(cursor)
+                self._notices.clear()
+        except ConnectionLost:
+            unanswered = time.monotonic() - began >= ANSWER_SECONDS
+            try:
+                waited = session and self._settle(session)
+            except Refusal as refusal:
+                raise FateUnknown(refusal.code, refusal.found, refusal.do) from None
+            if waited and unanswered:
+                raise self._on_the_primary_alone() from None
+            raise
+        if "WARNING" in self._notices and standbys.any_synchronous:
+            raise self._on_the_primary_alone()
+        return result
+
+    def _on_the_primary_alone(self) -> FateUnknown:
+        try:
+            found = self.standbys().unconfirmed()
+        except Refusal as refusal:
+            found = refusal.found
+        return FateUnknown(postgres_standbys.AWAY, f"{found} A change is made on {self.where}, and maybe there alone.")
+
+    def _settle(self, session: dict) -> bool:
+        """End our ``session``, whose commit may still be under way, and wait until it is gone.
+
+        Returns whether it was waiting for a standby.
+        """
+        deadline, waited = time.monotonic() + SETTLE_SECONDS, False
+        while True:
+            try:
+                with self.transaction(read_only=True) as cursor:
+                    now = _own_session(cursor)
+                    if now["server"] != session["server"]:
+                        raise Refusal(
+                            "kvs-identity",
+                            f"{self.where} is another server or timeline than before the connection was lost.",
+                        )
+                    ours = "FROM pg_stat_activity WHERE pid = %(pid)s AND backend_start = %(start)s"
+                    row = cursor.execute(f"SELECT wait_event {ours}", session).fetchone()
+                    if row is None:
+                        return waited
+                    rows_of(cursor, f"SELECT pg_terminate_backend(pid) {ours}", session)
+                    waited = waited or row[0] == "SyncRep"
+            except Refusal as refusal:
+                if refusal.code != "kvs-unreachable":
+                    raise
+            if time.monotonic() > deadline:
+                raise Refusal(
+                    "kvs-unreachable",
+                    f"The connection to {self.where} was lost during a change; whether it was made is unknown.",
+                    "Start nothing. Run again when the database answers: the run reads the store, and goes on"
+                    " from there.",
+                )
+            time.sleep(0.1)
+
+    def _connect(self):
+        parameters = {
+            **parameters_of(self._kvs),
+            "application_name": APPLICATION_NAME,
+            # A database without an encoding (SQL_ASCII) would otherwise return every name as bytes.
+            "client_encoding": "UTF8",
+            "connect_timeout": CONNECT_TIMEOUT_SECONDS,
+            # A lost connection must be noticed within the window, not after the system's two hours.
+            "keepalives_idle": 5,
+            "keepalives_interval": 2,
+            "keepalives_count": 3,
+            "tcp_user_timeout": 15000,
+            # With a Kerberos ticket in the environment libpq would encrypt by GSSAPI, and verify no certificate.
+            "gssencmode": "disable",
+        }
+        try:
+            with environment.unheard():
+                connection = _connected(parameters)
+        except psycopg.Error as error:
+            raise self._cannot_connect(error) from None
+        except UnicodeError:  # its message may quote the password
+            raise Refusal(
+                "kvs-unreachable",
+                f"No connection to {self.where}: a host is no valid name, or a setting is not UTF-8.",
+                "Correct it in the service's configuration, or in atlasdb_kvs_overrides. A name has 1 to 63"
+                " characters between its dots.",
+            ) from None
+        version = connection.info.server_version
+        if version < OLDEST_VERSION:
+            connection.close()
+            raise Refusal(
+                "config-store-unsupported",
+                f"{self.where} is PostgreSQL {version // 10000}.{version // 100 % 100}, which does not report the"
+                " owners of its sessions or its log position. Version 10 and later do.",
+                "Upgrade the database server first.",
+            )
+        connection.add_notice_handler(lambda notice: self._notices.append(notice.severity_nonlocalized))
+        return connection
+
+    def _cannot_connect(self, error) -> Refusal:
+        reasons = _of_each_address(error) or _lines(error)[-1:]
+        reason = self._told("; ".join(reasons))
+        # libpq gives no SQLSTATE for what the server says before the session exists.
+        said = "; ".join(reasons)
+        denials = (
+            "authentication failed", "pg_hba.conf", "permission denied", "is not permitted", "does not exist",
+            "requires a valid client certificate", "does not have CONNECT privilege", "no password supplied",
+            "no such user", "no such database",
+        )  # fmt: skip
+        if any(denial in said for denial in denials):
+            found = f"{self.where} does not let the login {self.user} in: {reason}."
+            stray = stray_space(self._kvs.get("password")) if _WRONG_PASSWORD.search(said) else None
+            if stray:
+                return Refusal("kvs-denied", f"{found} {stray[0]}", stray[1])
+            return Refusal("kvs-denied", found, _to_get_in(said))
+        if all("hot standby" in one for one in reasons):
+            return Refusal("kvs-identity", f"None of {self.where} is a primary: {reason}.")
+        do = self._of_certificate(said) or _to_get_in(said)
+        lost = Refusal("kvs-unreachable", f"No connection to {self.where}: {reason}.", do)
+        return explained(lost, hosts_of(self._kvs))
+
+    def _of_certificate(self, reason: str) -> str | None:
+        """What to do about a certificate that was not accepted, without verifying less than the service does."""
+        if "does not match host name" in reason:
+            do = "Name the host as its certificate does, with hosts in atlasdb_kvs_overrides."
+            less = " Or set sslmode to verify-ca: then all but the name is verified."
+            return do if self._kvs.get("sslmode") else do + less
+        if "certificate verify failed" in reason:
+            return "Name the authority that has signed the certificate with ca_path in atlasdb_kvs_overrides."
+        return None
+
+    def _refusal(self, error) -> Refusal:
+        reason = self._told(_lines(error)[0])
+        if self._connection.closed:
+            return ConnectionLost("kvs-unreachable", f"The connection to {self.where} was lost: {reason}.")
+        if isinstance(error, (errors.LockNotAvailable, errors.DeadlockDetected)):
+            return self._lock_held()
+        if isinstance(error, errors.InsufficientPrivilege):
+            found = f"The login {self.user} may not do this on {self.where}: {reason}."
+            return Refusal("kvs-denied", found, _to_be_allowed(_lines(error)[0], self.user))
+        if isinstance(error, (errors.ReadOnlySqlTransaction, errors.ObjectNotInPrerequisiteState)):
+            return Refusal("kvs-identity", f"{self.where} does not take writes: {reason}.")
+        found = f"{self.where} answers with an error: {reason} ({error.sqlstate})."
+        return Refusal("kvs-unreachable", found, "Fix that on the database server, then run the playbook again.")
+
+    def _told(self, reason: str) -> str:
+        secret = self._kvs.get("password")
+        return brief(reason.replace(secret, "***") if secret else reason)
+
+    def _lock_held(self) -> Refusal:
+        """A refusal that names who holds the lock on the timestamp table or the record."""
+        table, record_schema = self._watched
+        with self.transaction(read_only=True) as cursor:
+            rows = rows_of(
+                cursor,
+                "SELECT DISTINCT a.pid, a.usename, coalesce(nullif(a.application_name, ''), 'no name'),"
+                " coalesce(host(a.client_addr), 'an address that the login may not see'),"
+                " coalesce(a.state, 'in a state that the login may not see'),"
+                " coalesce(date_trunc('second', now() - a.xact_start)::text, 'an unknown time')"
+                " FROM pg_locks l JOIN pg_class c ON c.oid = l.relation JOIN pg_namespace n ON n.oid = c.relnamespace"
+                " JOIN pg_stat_activity a ON a.pid = l.pid"
+                " WHERE l.granted AND l.database = (SELECT oid FROM pg_database WHERE datname = current_database())"
+                " AND (c.relname = %s OR n.nspname = %s) AND l.pid <> pg_backend_pid() ORDER BY a.pid",
+                (table, record_schema),
+            )
+            holders = [
+                f"process {pid} of {user} ({application}) from {address}, {state}, for {since}"
+                for pid, user, application, address, state, since in rows or []
+            ]
+        gone = "by a session that has ended meanwhile, or by a prepared transaction"
+        found = "the database does not say by whom" if rows is None else "; ".join(holders) or gone
+        return Refusal(
+            "kvs-lock-held",
+            f"A lock on {table} or its record in {self.where} could not be taken within {LOCK_TIMEOUT_SECONDS} s."
+            f" It is held: {found}.",
+        )
+
+
+def _connected(parameters: dict):
+    """A connection. One that is too slow is tried once more."""
+    # A statement that psycopg prepares by itself fails once the column that it reads was renamed.
+    connect = partial(psycopg.connect, prepare_threshold=None, **parameters)
+    try:
+        return connect()
+    except psycopg.OperationalError as error:
+        if "timeout expired" not in str(error):
+            raise
+    return connect()
+
+
+def _lines(error) -> list:
+    """The lines of ``error`` without libpq's indented hints, which ask whether the server runs."""
+    lines = [line.rstrip(".") for line in str(error).strip().splitlines() if not line.startswith("\t")]
+    return lines or [type(error).__name__]
+
+
+def _to_get_in(reason: str) -> str | None:
+    """The advice for a connection that was not made; None if the code's own fits."""
+    return next((do for words, do in _ADVICE.items() if re.search(words, reason)), None)
+
+
+def _to_be_allowed(reason: str, user: str) -> str | None:
+    """The advice for a function or view of the server's own that a login may not use."""
+    found = re.search(
+        r"permission denied for (?:(?:function|aggregate) (\w+)|(?:view|table|relation) (pg_\w+))", reason
+    )
+    if not found:
+        return None
+    right = f"EXECUTE ON FUNCTION {found[1]}" if found[1] else f"SELECT ON {found[2]}"
+    quoted = user.replace('"', '""')
+    return f'The run cannot do without it. As a database administrator, run: GRANT {right} TO "{quoted}".'
+
+
+def _of_each_address(error) -> list:
+    """The error for each address, as psycopg lists them when there are several."""
+    found = [re.match(r"- host: .*?, hostaddr: \S+: (?:connection failed: )?(.*)", line) for line in _lines(error)]
+    return list(dict.fromkeys(one[1] for one in found if one))
+
+
+def as_itself(cursor) -> None:
+    """Act as the login itself until the transaction ends, even if it has a default role, as a fence's new login does.
+
+    That role may neither see nor end the login's sessions.
+    """
+    cursor.execute("SET LOCAL ROLE NONE")
+
+
+def server_of(cursor) -> dict:
+    """The server's ``system_identifier`` and ``timeline``. If one is withheld, when the server has ``started``."""
+    told = {"system_identifier": value_of(cursor, SYSTEM), "timeline": value_of(cursor, TIMELINE)}
+    if None in told.values():
+        (told["started"],) = cursor.execute(STARTED).fetchone()
+    return {key: value for key, value in told.items() if value is not None}
+
+
+def _own_session(cursor) -> dict:
+    """This session, as the login itself sees it, and the server that it is on."""
+    as_itself(cursor)
+    cursor.execute("SELECT pid, backend_start FROM pg_stat_activity WHERE pid = pg_backend_pid()")
+    pid, start = cursor.fetchone()
+    return {"pid": pid, "start": start, "server": server_of(cursor)}
+
+
+@contextmanager
+def patience(connection):
+    """End the connection where the server does not answer: a stopped server keeps its sockets, and says nothing."""
+    descriptor = os.dup(connection.fileno())
+
+    def end():
+        with socket.socket(fileno=os.dup(descriptor)) as wire:
+            wire.shutdown(socket.SHUT_RDWR)
+
+    timer = threading.Timer(ANSWER_SECONDS, end)
+    timer.daemon = True
+    timer.start()
+    try:
+        yield
+    finally:
+        timer.cancel()
+        timer.join()
+        os.close(descriptor)

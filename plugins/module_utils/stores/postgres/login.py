@@ -1,0 +1,94 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Reads the state of a PostgreSQL login, and shuts it out of a service's database.
+
+A role is shared by all databases of a server. NOLOGIN blocks new sessions, but does not end existing ones.
+"""
+
+from __future__ import annotations
+
+from ..interface import LoginState
+
+try:
+    from psycopg import sql
+except ImportError:
+    sql = None
+
+
+def state(cursor, login: str) -> LoginState | None:
+    """The state of ``login``, or None if there is no such role. Writes nothing."""
+    cursor.execute(
+        "SELECT r.rolcanlogin, r.rolname = session_user, quote_ident(r.rolname), quote_ident(current_user),"
+        " me.rolsuper, r.rolsuper, me.rolcreaterole,"
+        # Since version 16, CREATEROLE covers only the roles granted with ADMIN OPTION.
+        " current_setting('server_version_num')::int < 160000 OR pg_has_role(r.oid, 'MEMBER WITH ADMIN OPTION'),"
+        " pg_has_role(r.oid, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE'),"
+        " ARRAY(SELECT DISTINCT datname::text FROM pg_stat_activity"
+        "  WHERE usesysid = r.oid AND datname <> current_database() ORDER BY 1)"
+        " FROM pg_roles r JOIN pg_roles me ON me.rolname = current_user WHERE r.rolname = %s",
+        (login,),
+    )
+    row = cursor.fetchone()
+    if row is None:
+        return None
+    enabled, own, name, user, *rights, elsewhere = row
+    ending = "pg_terminate_backend"
+    cursor.execute("SELECT bool_or(has_function_privilege(oid, 'EXECUTE')) FROM pg_proc WHERE proname = %s", (ending,))
+    to_end = [] if cursor.fetchone()[0] else [f"GRANT EXECUTE ON FUNCTION {ending} TO {user}"]
+    return LoginState(enabled, not enabled, own, _missing(name, user, *rights) + to_end, elsewhere)
+
+
+def _missing(name: str, user: str, is_super: bool, of_super: bool, may_alter: bool, rules: bool, ends: bool) -> list:
+    """The statements that would let the collection's login alter the role and end its sessions."""
+    if is_super:
+        return []
+    if of_super:
+        return [f"ALTER ROLE {user} SUPERUSER"]
+    missing = [] if may_alter else [f"ALTER ROLE {user} CREATEROLE"]
+    return missing + ([] if rules and ends else [f"GRANT {name} TO {user} WITH ADMIN OPTION"])
+
+
+def put(cursor, login: str, enabled: bool) -> None:
+    """Allow or forbid the role to log in."""
+    statement = sql.SQL("ALTER ROLE {} LOGIN" if enabled else "ALTER ROLE {} NOLOGIN")
+    cursor.execute(statement.format(sql.Identifier(login)))
+
+
+def end_sessions(cursor, login: str) -> list:
+    """Terminate the role's sessions in this database, and return them in the form of Store.sessions."""
+    cursor.execute(
+        "SELECT usename, coalesce(application_name, ''), coalesce(host(client_addr), ''), client_port,"
+        " pg_terminate_backend(pid) FROM pg_stat_activity"
+        " WHERE datname = current_database() AND usename = %s AND pid <> pg_backend_pid()",
+        (login,),
+    )
+    return [
+        {"user": user, "application": application, "address": address, "port": port}
+        for user, application, address, port, _told in cursor.fetchall()
+    ]
+
+
+def missing_use(cursor, schema: str, old: str, looker: str) -> list:
+    """The statements that would let this login use the tables in ``schema`` as their owner does, and make others there.
+
+    AtlasDB creates, alters and drops tables, so read and write rights are not enough. ``old`` must be able to use new
+    tables too, since the service may go back to it. The login ``looker`` must see where this login connects from.
+    """
+    cursor.execute(
+        "SELECT DISTINCT"
+        " format('GRANT %%s TO %%s', quote_ident(pg_get_userbyid(c.relowner)), quote_ident(session_user))"
+        " FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace"
+        " WHERE n.nspname = %s AND c.relkind IN ('r', 'p', 'S') AND NOT pg_has_role(c.relowner, 'USAGE')"
+        " UNION ALL SELECT format('GRANT USAGE, CREATE ON SCHEMA %%s TO %%s', quote_ident(n.nspname),"
+        " quote_ident(session_user)) FROM pg_namespace n WHERE n.nspname = %s"
+        " AND NOT (has_schema_privilege(n.oid, 'USAGE') AND has_schema_privilege(n.oid, 'CREATE'))"
+        " UNION ALL SELECT format('ALTER ROLE %%s SET role TO %%s', quote_ident(session_user), quote_ident(rolname))"
+        " FROM pg_roles WHERE rolname = %s AND NOT pg_has_role(oid, current_user, 'USAGE')"
+        " UNION ALL SELECT format('GRANT %%s TO %%s', quote_ident(session_user), quote_ident(rolname)) FROM pg_roles"
+        " WHERE rolname = %s AND NOT (pg_has_role(oid, session_user, 'USAGE')"
+        "  OR pg_has_role(oid, 'pg_read_all_stats', 'USAGE'))",
+        (schema, schema, old, looker),
+    )
+    return [statement for (statement,) in cursor.fetchall()]

@@ -1,0 +1,137 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The connection parameters for PostgreSQL's client library.
+
+They come from ``kvs`` alone, never from the user's environment or home folder.
+"""
+
+from __future__ import annotations
+
+import os
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from ...refusal import Refusal
+from ...route import taken
+
+DEFAULT_PORT = 5432
+VERIFYING = ("verify-ca", "verify-full")
+_NO_FILE = "/dev/null/none"
+"""A path that cannot exist. Without any path, the library would search the home folder."""
+
+_COPY_IT = "Copy it to the controller, and name it there with {} in atlasdb_kvs_overrides."
+
+
+def hosts_of(kvs: dict) -> list[tuple[str, int]]:
+    """Host and port of each of ``kvs.hosts``: ``host``, ``host:port``, ``[v6]:port``, or an IPv6 address alone.
+
+    Raises Refusal ``config-invalid`` for an invalid port.
+    """
+    found = []
+    for given in kvs["hosts"]:
+        host, colon, port = given.rpartition(":")
+        if not colon or given.endswith("]") or (":" in host and not host.endswith("]")):
+            host, port = given, str(kvs.get("port") or DEFAULT_PORT)
+        if not (host and port.isascii() and port.isdecimal() and 0 < int(port) < 65536):
+            raise Refusal(
+                "config-invalid",
+                f"The store is on PostgreSQL, and {given!r} is not a valid host for it.",
+                "Correct it where it is set: hosts and port in atlasdb_kvs_overrides, or else the connection"
+                " under keyValueService in the file that atlasdb_config_path names.",
+            )
+        found.append((host.strip("[]"), int(port)))
+    return found
+
+
+def sslmode_of(kvs: dict) -> str:
+    """The sslmode of the connection: as strict as the service's, unless the operator has relaxed it."""
+    mode = kvs.get("sslmode") or ("verify-full" if kvs.get("ca_path") else "prefer")
+    return "require" if mode in VERIFYING and not kvs.get("validate_certs", True) else mode
+
+
+def parameters_of(kvs: dict) -> dict[str, str | int]:
+    """Where to connect to, as whom, and how, for psycopg.connect.
+
+    Raises Refusal: ``config-invalid`` for an invalid host, ``kvs-unreachable`` for a file missing on this machine.
+    """
+    hosts, mode = hosts_of(kvs), sslmode_of(kvs)
+    ends = [taken().end_of(host, port) for host, port in hosts]
+    verifying = mode in VERIFYING
+    if verifying and not kvs.get("ca_path"):
+        raise Refusal(
+            "kvs-unreachable",
+            f"The certificate of the database is to be verified (sslmode {mode}), and no certificate authority"
+            " is named.",
+            "Name the authority's PEM file on the controller with ca_path in atlasdb_kvs_overrides.",
+        )
+    certificate = kvs.get("client_cert")
+    files = {
+        "sslrootcert": _file(kvs, "ca_path") if verifying else _NO_FILE,
+        "sslcert": _file(kvs, "client_cert") if certificate else _NO_FILE,
+        "sslkey": _file(kvs, "client_key" if kvs.get("client_key") else "client_cert") if certificate else _NO_FILE,
+    }
+    return {
+        "host": ",".join(host for host, _port in hosts),
+        "port": ",".join(str(port) for _host, port in ends),
+        # A forwarded connection still verifies the certificate against the host's name. If hostaddr were left out,
+        # psycopg would take it from the environment.
+        "hostaddr": "" if ends == hosts else ",".join(address for address, _port in ends),
+        "user": kvs["user"],
+        "password": kvs.get("password") or "",
+        "dbname": kvs["database"],
+        # AtlasDB's driver picks the primary too. A single host is checked later, for a clear refusal.
+        "target_session_attrs": "primary" if len(hosts) > 1 else "any",
+        "sslmode": mode,
+        **files,
+        "sslcrl": _NO_FILE,
+        "passfile": _NO_FILE,
+    }
+
+
+def _file(kvs: dict, option: str) -> str:
+    """The path in ``option``, checked to be readable here: a service's configuration names paths on its node."""
+    path = kvs[option]
+    try:
+        with open(path, "rb"):
+            return path
+    except OSError as error:
+        found = f"The database connection needs {path}, which cannot be read on the controller: {error.strerror}."
+        raise Refusal("kvs-unreachable", found, _COPY_IT.format(option)) from None
+
+
+class _Environment:
+    """Hides the PG* environment variables from the library while a connection is being made.
+
+    They are unset only in the process environment. ``os.environ`` is a copy and keeps them, so other Python code in
+    this process still sees them. Several threads may connect at once.
+    """
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._connecting = 0
+
+    @contextmanager
+    def unheard(self) -> Iterator[None]:
+        with self._lock:
+            if not self._connecting:
+                for name in self._names():
+                    os.unsetenv(name)
+            self._connecting += 1
+        try:
+            yield
+        finally:
+            with self._lock:
+                self._connecting -= 1
+                if not self._connecting:
+                    for name in self._names():
+                        os.putenv(name, os.environ[name])
+
+    @staticmethod
+    def _names() -> list[str]:
+        return [name for name in os.environ if name.startswith("PG")]
+
+
+environment = _Environment()

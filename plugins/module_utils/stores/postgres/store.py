@@ -1,0 +1,335 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A key-value service on PostgreSQL (AtlasDB's DbKVS): see the interface for what each method promises."""
+
+from __future__ import annotations
+
+import time
+
+from ...bound import ACTIVE, INVALIDATED, StoreState
+from ...proofs import Guard
+from ...refusal import Refusal
+from .. import lock
+from ..bound_changes import (
+    another_number,
+    is_restored,
+    next_bound,
+    require_openable,
+    require_restorable,
+    require_usable,
+)
+from ..interface import (
+    ANY_RUN,
+    PUNCH_TABLE,
+    Change,
+    FateUnknown,
+    Finding,
+    LoginChange,
+    LoginState,
+    Record,
+    Standby,
+    Store,
+    unseen,
+)
+from ..session_names import words
+from . import login as postgres_login
+from . import publications as postgres_publications
+from . import punch as postgres_punch
+from . import record as postgres_record
+from . import server as postgres_server
+from . import table as postgres_table
+from . import withheld as postgres_withheld
+from .connection import ConnectionLost, PostgresConnection
+from .parameters import hosts_of
+from .table import LEGACY, LIVE, Place
+
+SESSIONS_END_SECONDS = 15
+QUIET_LOOKS = 3
+ASYNCHRONOUS_SECONDS = 3
+
+
+class PostgresStore(Store):
+    """The bound is one row of one table, and every effect on it one transaction."""
+
+    ends_sessions = True
+
+    def __init__(self, kvs: dict):
+        self._table = postgres_table.table_name(kvs.get("table_prefix") or "")
+        self._login = kvs.get("service_user") or kvs.get("user") or ""
+        self._search_path = kvs.get("search_path")
+        self._found: Place | None = None
+        self._connection = PostgresConnection(kvs, self._table, postgres_record.SCHEMA)
+        self._hosts = hosts_of(kvs)
+
+    def close(self) -> None:
+        self._connection.close()
+
+    def _place(self, cursor) -> Place:
+        """The place of the service's table. Raises Refusal ``kvs-identity`` if another has replaced the one found."""
+        if self._found is None:
+            place = postgres_table.find(cursor, self._table, self._login, self._search_path)
+            self._found = place if place.oid else None
+            return place
+        postgres_table.require_same(cursor, self._found, self._table)
+        return self._found
+
+    def identity(self) -> dict:
+        def look(cursor) -> dict:
+            place = self._place(cursor)
+            return {
+                **postgres_server.identity(cursor),
+                "schema": place.schema,
+                "table": self._table,
+                "table_oid": place.oid,
+            }
+
+        return self._connection.read(look)
+
+    def read(self) -> StoreState:
+        return self._connection.read(lambda cursor: postgres_table.state(cursor, self._place(cursor), self._table))
+
+    def corroboration(self) -> list:
+        def look(cursor) -> list:
+            place = self._place(cursor)
+            number = postgres_punch.highest(cursor, place, self._table) if place.schema else None
+            return [] if number is None else [{"source": PUNCH_TABLE, "number": number}]
+
+        return self._connection.read(look)
+
+    def rows_at(self, times: list, count: int) -> list:
+        def look(cursor) -> list:
+            place = self._place(cursor)
+            if place.schema is None:
+                raise Refusal(place.problem.code, place.problem.reason)
+            return postgres_punch.rows(cursor, place, self._table, times, count)
+
+        return self._connection.read(look)
+
+    def records_elsewhere(self, nodes: list) -> list:
+        def look(cursor) -> list:
+            own, found = self._found_key(cursor), []
+            for key, run_id, outcome in postgres_record.of_nodes(cursor, nodes):
+                schema, _dot, name = key.rpartition(".")
+                table = postgres_table.words(cursor, schema, name) if name == self._table and key != own else None
+                if table:
+                    found.append({"run_id": run_id, "moved": outcome == "migrated", "table": table})
+            return found
+
+        return [] if self._found and not self._found.others else self._connection.read(look)
+
+    def missing_rights(self) -> list:
+        def look(cursor) -> list:
+            place = self._place(cursor)
+            return (
+                postgres_table.missing_rights(cursor, place, self._table)
+                + postgres_record.missing_rights(cursor)
+                + postgres_server.missing_rights(cursor)
+            )
+
+        return self._connection.read(look)
+
+    def replication(self) -> list[Finding]:
+        of_standbys, read = self._connection.standbys().findings(), self._connection.read
+        return of_standbys + read(self._of_publications) + read(postgres_withheld.findings)
+
+    def _of_publications(self, cursor) -> list[Finding]:
+        place = self._place(cursor)
+        is_empty = postgres_table.state(cursor, place, self._table).empty_table
+        return postgres_publications.findings(cursor, place.oid, is_empty)
+
+    def await_standbys(self) -> tuple[Standby, ...]:
+        return self._standbys_that_have_it(confirmed=False)
+
+    def _standbys_that_have_it(self, confirmed: bool) -> tuple[Standby, ...]:
+        """Unless the last commit was ``confirmed``, another is made: a standby that has it has all earlier ones."""
+        try:
+            if not confirmed and self._connection.standbys().any_synchronous:
+                self._repeatable(lambda cursor: postgres_table.touch(cursor, self._place(cursor), self._table))
+            standbys = self._connection.standbys()
+            position, deadline = standbys.position, time.monotonic() + ASYNCHRONOUS_SECONDS
+            while standbys.are_behind(position) and time.monotonic() < deadline:
+                time.sleep(0.02)
+                standbys = self._connection.standbys()
+        except Refusal as refusal:
+            found = f"{refusal.found} A failover may lose the last change of the bound."
+            raise FateUnknown(refusal.code, found, refusal.do) from None
+        return tuple(standbys.having(position))
+
+    def filled_table(self) -> str | None:
+        return self._connection.read(lambda cursor: postgres_table.filled_table(cursor, self._login, self._search_path))
+
+    def sessions(self, ignore: list) -> list:
+        return self._connection.read(lambda cursor: postgres_server.sessions(cursor, ignore))
+
+    def session_view(self) -> dict:
+        def look(cursor) -> dict:
+            table = self._place(cursor).oid
+            return postgres_server.session_view(cursor, self._hosts, table)
+
+        return self._connection.read(look)
+
+    def invalidate(self, expected_bound: int, guard: Guard | None) -> Change:
+        def decide(cursor, place, state: StoreState) -> bool:
+            require_usable(state)
+            number = state.bound if state.state == ACTIVE else state.backup
+            if number != expected_bound:
+                raise another_number(number, expected_bound)
+            if state.state == INVALIDATED:
+                return False
+            postgres_table.rename(cursor, place, self._table, LIVE, LEGACY)
+            return True
+
+        return self._effect(guard, decide, lambda state: state.state == INVALIDATED and state.backup == expected_bound)
+
+    def restore(self, at_least: int, guard: Guard | None, raise_only: bool = False, guarded: bool = False) -> Change:
+        wanted = at_least
+
+        def decide(cursor, place, state: StoreState) -> bool:
+            nonlocal wanted
+            require_restorable(state, raise_only, guarded)
+            if is_restored(state, at_least, guarded):
+                wanted = state.bound
+                return False
+            wanted = next_bound(state, at_least, postgres_record.read(cursor, self._record_key(place)))
+            if state.state == INVALIDATED:
+                postgres_table.rename(cursor, place, self._table, LEGACY, LIVE)
+            postgres_publications.let_update(cursor, place.oid)
+            postgres_table.write(cursor, place, self._table, wanted, state.empty_table)
+            if guarded and not state.guarded:
+                postgres_table.guard(cursor, place, self._table)
+            return True
+
+        return self._effect(guard, decide, lambda state: is_restored(state, wanted, guarded) and state.bound == wanted)
+
+    def open_up(self, guard: Guard | None) -> Change:
+        def decide(cursor, place, state: StoreState) -> bool:
+            require_openable(state)
+            if state.guarded:
+                postgres_table.open_up(cursor, place, self._table)
+            return state.guarded
+
+        return self._effect(guard, decide, lambda state: state.state == ACTIVE and not state.code)
+
+    def _effect(self, guard: Guard | None, decide, is_achieved) -> Change:
+        """Run ``decide(cursor, place, before)``, which returns whether it changed anything, and read back.
+
+        The record's row and the table are locked before the state is read, and until the commit. If the commit's answer
+        is lost, ``is_achieved(state)`` tells from the state read back whether it was applied.
+        """
+        before, changed, lost = None, False, None
+
+        def work(cursor) -> None:
+            nonlocal before, changed
+            place = self._place(cursor)
+            self._require_guard(cursor, place, guard)
+            if not place.problem:
+                postgres_table.lock(cursor, place, self._table)
+            before = postgres_table.state(cursor, place, self._table)
+            changed = decide(cursor, place, before)
+
+        try:
+            self._connection.write(work)
+        except ConnectionLost as error:
+            lost = error
+        try:
+            after = self.read()
+        except Refusal as refusal:
+            raise unseen(refusal) if changed else refusal from None
+        if before is not None and is_achieved(after):
+            return Change(changed, before, after, self._standbys_that_have_it(confirmed=changed and not lost))
+        if lost:
+            raise Refusal("kvs-unreachable", f"{lost.found} The change was not made.", "Run again.")
+        raise Refusal("bound-moved", f"The run changed the bound, but then read back something else: {after}.")
+
+    def _record_key(self, place) -> str:
+        """The record's key. There is one per bound, so two services that share a bound share its lock."""
+        return f"{place.schema or ''}.{self._table}"
+
+    def record(self) -> Record | None:
+        return self._connection.read(lambda cursor: postgres_record.read(cursor, self._found_key(cursor)))
+
+    def take_lock(
+        self, holder: dict, service: str, take_over: str | None, above: int = 0, planned: int | None = None
+    ) -> Record:
+        def work(cursor) -> Record:
+            place = self._place(cursor)
+            for finding in [] if postgres_record.oid(cursor) else postgres_publications.findings(cursor, place.oid):
+                if finding.code and finding.concerns == ANY_RUN:
+                    raise Refusal(finding.code, finding.found, finding.do)
+            key = self._record_key(place)
+            record = postgres_record.take_lock(cursor, key, holder, service, take_over, above, planned)
+            # A node that is put back begins with a new block of timestamps.
+            postgres_publications.let_update(cursor, place.oid)
+            return record
+
+        return self._repeatable(work)
+
+    def note(self, guard: Guard, changes: dict, release: bool) -> Record:
+        return self._repeatable(
+            lambda cursor: postgres_record.note(cursor, self._found_key(cursor), guard, changes, release)
+        )
+
+    def login(self, login: str) -> LoginState | None:
+        return self._connection.read(lambda cursor: postgres_login.state(cursor, login))
+
+    def missing_use(self, old: str, looker: str) -> list:
+        def look(cursor) -> list:
+            return postgres_login.missing_use(cursor, self._place(cursor).schema, old, looker)
+
+        return self._connection.read(look)
+
+    def put_login(self, login: str, enabled: bool, guard: Guard) -> LoginChange:
+        before = self.require_login(login).enabled
+
+        def work(cursor) -> None:
+            place = self._place(cursor)
+            self._require_guard(cursor, place, guard)
+            if enabled:
+                require_openable(postgres_table.state(cursor, place, self._table))
+            # The state is read again, because a run that has ended since may have changed it.
+            if postgres_login.state(cursor, login).enabled != enabled:
+                postgres_login.put(cursor, login, enabled)
+
+        self._repeatable(work)
+        ended = [] if enabled else self._end_sessions(login, guard)
+        return LoginChange(before, self.require_told(login, enabled), ended)
+
+    def _require_guard(self, cursor, place: Place, guard: Guard | None) -> None:
+        """Refuse unless ``guard`` has the lock and the table is the one that its run began with."""
+        record = postgres_record.read(cursor, self._record_key(place), keep=True)
+        lock.require_guard(record, guard)
+        known = (record.document.get("identity") or {}).get("table_oid") if record and guard else None
+        if known not in (None, place.oid):
+            found = f"The table {place.schema}.{self._table} has the oid {place.oid}, and the run began with {known}."
+            raise Refusal("kvs-identity", found)
+
+    def _end_sessions(self, login: str, guard: Guard) -> list:
+        """End the sessions of ``login`` until several checks find none: a new session takes a moment to appear."""
+
+        def work(cursor) -> list:
+            self._require_guard(cursor, self._place(cursor), guard)
+            return postgres_login.end_sessions(cursor, login)
+
+        ended: list = []
+        deadline = time.monotonic() + SESSIONS_END_SECONDS
+        quiet = 0
+        while quiet < QUIET_LOOKS:
+            found = self._repeatable(work)
+            ended += [session for session in found if session not in ended]
+            quiet = 0 if found else quiet + 1
+            if found and time.monotonic() > deadline:
+                raise Refusal("fence-open", f"Sessions of {login} do not end: {words(found)}.")
+            time.sleep(0.1)
+        return ended
+
+    def _found_key(self, cursor) -> str:
+        return self._record_key(self._place(cursor))
+
+    def _repeatable(self, work):
+        """Run the idempotent ``work``, and retry it once if its answer is lost."""
+        try:
+            return self._connection.write(work)
+        except ConnectionLost:
+            return self._connection.write(work)

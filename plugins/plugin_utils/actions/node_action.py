@@ -1,0 +1,57 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""An action that runs modules on the node, and adds what only the controller knows."""
+
+from __future__ import annotations
+
+import secrets
+
+from ...module_utils.refusal import Refusal
+from ...modules.node_call import NODE_MODULES
+from ..supported_core import require_supported_core
+from .reconnecting import Reconnecting
+
+require_supported_core()
+
+COLLECTION = "atlasdb.timelock"
+
+
+class NodeAction(Reconnecting):
+    """Base of the actions that work on a node. It validates arguments, and turns refusals into failed results."""
+
+    argument_spec: dict = {}
+
+    _supports_check_mode = True
+    _supports_async = False
+
+    def run(self, tmp=None, task_vars=None):
+        result = super().run(tmp, task_vars)
+        _validated, params = self.validate_argument_spec(self.argument_spec)
+        try:
+            result.update(self.act(params, task_vars))
+        except Refusal as refusal:
+            result.update(refusal.result())
+        return result
+
+    def act(self, params: dict, task_vars: dict) -> dict:
+        """Do the action's work. Return its result, or the node module's result if that failed."""
+        raise NotImplementedError
+
+    def on_node(self, module: str, arguments: dict, task_vars: dict) -> dict:
+        """The result of the collection's ``module`` on the node; arguments that are None are left out."""
+        given = {key: value for key, value in arguments.items() if value is not None}
+        return self._execute_module(**call_of(module, given), task_vars=task_vars)
+
+
+def call_of(module: str, arguments: dict) -> dict:
+    """What to send to a host so that it does the work of the collection's ``module``, for ``_execute_module``."""
+    if module in NODE_MODULES:
+        module, arguments = "node_call", {**arguments, "module": module, "call_id": secrets.token_hex(8)}
+    return {"module_name": f"{COLLECTION}.{module}", "module_args": arguments}
+
+
+def went_wrong(result: dict) -> bool:
+    """Whether the module failed or its host was unreachable."""
+    return bool(result.get("failed") or result.get("unreachable"))

@@ -1,0 +1,92 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""An action that runs a module's operation in the controller's own process, which saves a process and its start."""
+
+from __future__ import annotations
+
+from contextlib import ExitStack
+
+from ansible.errors import AnsibleConnectionFailure, AnsibleError
+
+from ...module_utils.operation import attempt
+from ...module_utils.printable import printable
+from ...module_utils.refusal import Refusal
+from ...module_utils.route import taking
+from ..supported_core import require_supported_core
+from .reconnecting import Reconnecting
+from .ssh_route import SshWay
+
+require_supported_core()
+
+
+class OperationAction(Reconnecting):
+    """Base of the actions whose module has the same name, options and operation.
+
+    If the task is delegated to ``timelock_via``, the operation still runs here, and connects through that host. For any
+    other host or user, the module itself runs, unless ``needs_the_delegate`` is False: an operation that reads only its
+    arguments always runs here.
+    """
+
+    argument_spec: dict = {}
+    rules: dict = {}
+    operation = None
+    needs_the_delegate = True
+
+    _supports_check_mode = True
+    _supports_async = False
+
+    def run(self, tmp=None, task_vars=None):
+        result = super().run(tmp, task_vars)
+        result.update(self.perform(task_vars))
+        return result
+
+    def perform(self, task_vars: dict) -> dict:
+        """The result of the operation with the task's arguments, wherever it runs."""
+        if not (self.needs_the_delegate and self._is_elsewhere()):
+            return self._here()
+        via = task_vars.get("timelock_via") and self._templar.template(task_vars["timelock_via"])
+        return self._by_way_of(via) if via and via == self._task.delegate_to else self._on_the_delegate(task_vars)
+
+    def _here(self) -> dict:
+        _validated, params = self.validate_argument_spec(self.argument_spec, **self.rules)
+        return attempt(type(self).operation, params, bool(self._task.check_mode))
+
+    def _is_elsewhere(self) -> bool:
+        """Whether the task runs on another host or as another user.
+
+        An inventory's ``ansible_become`` for all hosts applies to the controller too, and overrides ``become: false``.
+        So a delegated task is judged by its own ``become``.
+        """
+        as_another = self._play_context.become and (self._task.become or not self._task.delegate_to)
+        return self._connection.transport != "local" or bool(as_another)
+
+    def _by_way_of(self, host: str) -> dict:
+        """Run the operation here, with its connections forwarded through the delegate ``host``."""
+        if self._connection.transport != "ssh":
+            found = f"timelock_via is {host}, which Ansible reaches by {self._connection.transport}, and not by ssh."
+            return Refusal("inventory-vars-invalid", found, "Name a host that is reached by ssh.").result()
+        with ExitStack() as stack:
+            try:
+                way = stack.enter_context(SshWay(self._connection, host))
+            except AnsibleError as error:
+                found = f"The run cannot connect through the host {host}: {printable(str(error)).rstrip('.')}."
+                do = "Make that host reachable (timelock_via names it), then run again."
+                return Refusal("node-lost", found, do).result()
+            with taking(way):
+                return self._here()
+
+    def _on_the_delegate(self, task_vars: dict) -> dict:
+        """Run the module on the delegate.
+
+        An unreachable delegate becomes a refusal with an unknown outcome. Otherwise Ansible would drop the host that
+        has to put the service back.
+        """
+        try:
+            return self._execute_module(task_vars=task_vars)
+        except AnsibleConnectionFailure as error:
+            where = self._task.delegate_to or task_vars["inventory_hostname"]
+            found = f"The delegate host {where} does not answer: {printable(str(error)).rstrip('.')}."
+            lost = Refusal("node-lost", found, "Make that host reachable (timelock_delegate names it), then run again.")
+            return {**lost.result(), "fate_unknown": True}

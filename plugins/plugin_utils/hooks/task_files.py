@@ -1,0 +1,178 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Load and try a service's task files before the service stops.
+
+No rescue catches an include that cannot be loaded: Ansible ends the run or drops the host, and nodes stay down.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping
+from itertools import islice
+from typing import NamedTuple
+
+from ansible import context
+from ansible.errors import AnsibleError
+from ansible.parsing.dataloader import DataLoader
+from ansible.playbook.block import Block
+from ansible.playbook.helpers import load_list_of_blocks
+from ansible.playbook.role_include import IncludeRole
+from ansible.playbook.task import Task
+from ansible.playbook.task_include import TaskInclude
+from ansible.template import Templar
+
+from ...module_utils.printable import printable
+from ...module_utils.refusal import Refusal
+from .. import ansible_insides as insides
+from .task_trial import UNKNOWN, Runs, Trial, Turn, is_template
+
+OPTIONS = ("atlasdb_before_stop_tasks", "atlasdb_after_start_tasks")
+
+_TURNS = 20
+"""How many items of a loop are tried."""
+
+
+class Findings(NamedTuple):
+    """Sentences on a node's hooks: includes whose names only the run knows, tasks that will fail, and that may."""
+
+    unseen: list[str]
+    faults: list[str]
+    doubts: list[str]
+
+
+def runs_hooks(variables: Mapping, templar: Templar) -> bool:
+    """The status runs no hook, and a migrated service's task files may be gone."""
+    return bool(templar.template(variables.get("timelock_starts_nodes", True)))
+
+
+def has_all_variables(variables: Mapping) -> bool:
+    """Whether the hooks will have no more variables than these. A user's playbook may add some after the plan."""
+    return "timelock_step" in variables or all(map(_is_of_collection, context.CLIARGS.get("args") or ()))
+
+
+def _is_of_collection(playbook: str) -> bool:
+    by_name = playbook.startswith("atlasdb.timelock.")
+    return by_name or os.path.isfile(os.path.join(os.path.dirname(playbook), "../roles/atlasdb/tasks/look.yml"))
+
+
+def try_task_files(variables: Mapping, templar: Templar, task: Task, loader: DataLoader) -> Findings:
+    """Raise Refusal ``inventory-vars-invalid`` if Ansible cannot load a file named by OPTIONS, or its includes.
+
+    ``templar`` has the node's ``variables``, and ``task`` belongs to the same role.
+    """
+    found = Findings([], [], [])
+    named = {option: file for option in OPTIONS if (file := templar.template(variables.get(option, "")))}
+    if not named:
+        return found
+    # The second hook may use what the first one registers.
+    trial = Trial(templar, task, variables)
+    for option, file in named.items():
+        files = _TaskFiles(trial, task, loader)
+        try:
+            files.load(str(file), task, Turn(variables, Runs.SURELY), ())
+        except AnsibleError as error:
+            said = f"{option} names {file}, which cannot be loaded: {_words(error)}."
+            raise Refusal("inventory-vars-invalid", said, "Correct that option, or the file.") from None
+        found.unseen.extend(f"{option} includes {printable(name)}" for name in dict.fromkeys(files.unseen))
+        for own, noted in ((found.faults, trial.faults), (found.doubts, trial.doubts)):
+            own.extend(f"{option}, {one}" for one in dict.fromkeys(noted))
+            noted.clear()
+    return found
+
+
+def _words(error: AnsibleError) -> str:
+    """If Ansible cannot split a task's arguments, its error quotes them all, passwords too."""
+    before, marker, _arguments = printable(" ".join(str(error).split())).partition(" block or quotes: ")
+    return (before + marker.rstrip(": ")).rstrip(".")
+
+
+class _TaskFiles:
+    """Takes a task file with all its includes through a trial. ``unseen`` lists the includes that have no name yet.
+
+    In each method, ``within`` are the files and roles that the tasks are included by.
+    """
+
+    def __init__(self, trial: Trial, task: Task, loader: DataLoader):
+        self.unseen: list[str] = []
+        self._trial = trial
+        self._play = task.get_play()
+        self._own_role = insides.role_of(task)
+        self._loader = loader
+        self._manager = self._play.get_variable_manager()
+
+    def load(self, name: str, include: Task, turn: Turn, within: tuple[str, ...]) -> None:
+        """Load the file ``name`` as ``include`` would."""
+        role = insides.role_of(include)
+        files = (include.get_path().rpartition(":")[0], *reversed(within)) if within else ()
+        bases = (insides.folder_of(role), *map(os.path.dirname, filter(os.path.isabs, files)))
+        found = [self._loader.path_dwim_relative(base, "tasks", name, is_role=True) for base in bases]
+        path = next(filter(os.path.exists, found), found[0])
+        if path in within:
+            return
+        tasks = self._loader.load_from_file(path, trusted_as_template=True)
+        if tasks is not None and not isinstance(tasks, list):
+            raise AnsibleError("it is no list of tasks")
+        around = {"role": role, "variable_manager": self._manager, "loader": self._loader}
+        # Ansible finds a file's imports beside it through the parent include.
+        parent = TaskInclude.load(
+            {"ansible.builtin.include_tasks": {"file": path}}, block=insides.block_of(include), **around
+        ).build_parent_block()
+        self._walk(load_list_of_blocks(tasks, play=self._play, parent_block=parent, **around), turn, (*within, path))
+
+    def _walk(self, tasks: list, outer: Turn, within: tuple[str, ...]) -> None:
+        unsure = outer._replace(runs=min(outer.runs, Runs.MAYBE))
+        for one in tasks:
+            if isinstance(one, Block):
+                self._walk(one.block, unsure if one.rescue else outer, within)
+                self._walk(one.rescue, unsure, within)
+                self._walk(one.always, outer, within)
+                continue
+            own = outer._replace(variables=self._variables(one, outer.variables))
+            if isinstance(one, TaskInclude):
+                self._include(one, own, within)
+            else:
+                for turn in islice(self._trial.turns(one, own), _TURNS):
+                    self._trial.try_task(one, turn)
+                self._trial.pass_task(one)
+
+    def _variables(self, task: Task, outer: Mapping) -> dict:
+        """The variables of ``task``. Those of a user's role become late, since their precedence is Ansible's affair."""
+        role, of_role = insides.role_of(task), {}
+        if role is not self._own_role:
+            chain = task.get_dep_chain()
+            self._trial.make_late({**role.get_default_vars(chain), **role.get_vars(chain)})
+            of_role = {"role_path": insides.folder_of(role), "role_name": role.get_name(include_role_fqcn=False)}
+        return {**outer, **of_role, **task.get_vars(), **self._manager.extra_vars}
+
+    def _include(self, include: TaskInclude, outer: Turn, within: tuple[str, ...]) -> None:
+        """A literal name in the hook's own files must be there, whatever the include's condition."""
+        names = insides.role_and_files(include) if isinstance(include, IncludeRole) else [include.args["_raw_params"]]
+        is_literal = not any(map(is_template, names))
+        is_required = is_literal and insides.role_of(include) is self._own_role
+        turns = list(islice(self._trial.turns(include, outer), _TURNS if is_literal else None))
+        for turn in turns or [outer._replace(runs=Runs.NEVER)] * is_required:
+            resolved = [self._trial.value(include, turn, name) for name in names]
+            if any(name is UNKNOWN for name in resolved):
+                self.unseen.append(" ".join(map(str, names)))
+                self._trial.make_late(None)
+                continue
+            applied = turn._replace(runs=min(turn.runs, Runs.MAYBE)) if include.args.get("apply") else turn
+            self._trial.make_late((include.args.get("apply") or {}).get("vars", ()))
+            try:
+                self._follow(include, [str(name) for name in resolved], applied, within)
+            except AnsibleError as error:
+                if is_required or (turn.runs == Runs.SURELY and insides.role_of(include) is self._own_role):
+                    raise
+                self._trial.note(include, turn.runs, _words(error))
+                self._trial.make_late(None)
+
+    def _follow(self, include: TaskInclude, names: list[str], turn: Turn, within: tuple[str, ...]) -> None:
+        if not isinstance(include, IncludeRole):
+            self.load(names[0], include, turn, within)
+        elif repr(names) not in within:
+            named = insides.with_role_and_files(include, names[0], names[1:])
+            blocks, _handlers = named.get_block_list(self._play, self._manager, self._loader)
+            self._walk(blocks, turn, (*within, repr(names)))

@@ -1,0 +1,200 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A run's progress: each service's step, the time taken, the current wait and its remaining limit."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+
+from ...module_utils.operations.timelock_info import ARGUMENT_SPEC
+from ...module_utils.procedures.table import title
+
+WAITS = {
+    "client_config": ("{nodes} to stage the new configuration", ()),
+    "client_config_info": ("a check of {nodes}", ()),
+    "fleet_plan": ("the stores and TimeLock to answer", ()),
+    "handover_record": ("the store to write it down", ()),
+    "kvs_login": ("the old login to be shut out, and its sessions to end", ()),
+    "kvs_sessions_info": ("the store to have no session of others", ("timelock_session_wait",)),
+    "kvs_sockets_info": ("the store's hosts to say who is connected", ("timelock_store_wait",)),
+    "node_info": ("a check of {nodes}", ()),
+    "node_offline": ("{nodes} to stop", ("atlasdb_stop_timeout",)),
+    "node_online": ("{nodes} to serve", ("atlasdb_start_timeout",)),
+    "service_play": ("the services of {nodes}", ()),
+    "timelock_fast_forward": ("TimeLock to come above TS", ("timelock_timeout",)),
+    "timelock_info": ("TimeLock to answer", ("timelock_timeout",)),
+    "timestamp_info": ("the store to answer", ()),
+    "timestamp_invalidate": ("the store to invalidate the old timestamp service", ()),
+    "timestamp_restore": ("the store to raise the bound", ()),
+}
+"""For each module: what its task waits for, and the time limit in seconds.
+
+The limit is a sum of numbers and variables, or empty if unknown, as for a store, which gets several requests, each with
+retries.
+"""
+
+QUIET = ("TimeLock to be asked by nobody else", ("timelock_known.quiet_wait", "timelock_timeout"))
+MOVING = (
+    "a node to take timestamps from TimeLock", (ARGUMENT_SPEC["moved_seconds"]["default"], "timelock_timeout")
+)  # fmt: skip
+"""Entries like those of WAITS, for waits in which TimeLock must do more than answer."""
+
+OF_A_STEP = {
+    "lock": WAITS["handover_record"],
+    "prepare": WAITS["timelock_info"],
+    "staged": ("a check of what the nodes have said", ()),
+    "gone": ("a check of what the nodes have said", ()),
+    "shut_out": WAITS["kvs_login"],
+    "let_in": ("the store to let the old login in", ()),
+    "read": WAITS["kvs_sessions_info"],
+    "fast_forward": WAITS["timelock_fast_forward"],
+    "invalidate": WAITS["timestamp_invalidate"],
+    "read_back": WAITS["kvs_sessions_info"],
+    "restart_first": MOVING,
+    "let_migrate": WAITS["kvs_sessions_info"],
+    "migrated": MOVING,
+    "report": WAITS["handover_record"],
+    "quiet_stop": QUIET,
+    "reverse_restore": WAITS["timestamp_restore"],
+    "reverse_raise": WAITS["timestamp_restore"],
+    "reverse_start_first": ("a node to take timestamps from its bound", ()),
+    "reverse_start_others": ("a check of what the nodes have said", ()),
+    "reverse_open": WAITS["timestamp_restore"],
+    "reverse_report": WAITS["handover_record"],
+    "rename_read": WAITS["timelock_info"],
+    "rename_read_back": WAITS["kvs_sessions_info"],
+    "turn": ("a check of what the nodes have said", ()),
+    "list_report": WAITS["handover_record"],
+    "as_before": WAITS["timestamp_info"],
+    "rehearsal_report": WAITS["handover_record"],
+    "give_up": WAITS["timestamp_invalidate"],
+    "unlock": WAITS["handover_record"],
+    "put_back": WAITS["timestamp_info"],
+    "leave": WAITS["handover_record"],
+    "watch": ("the nodes to have served for long enough", ("timelock_steady_seconds",)),
+    "steady": ("a check of what the nodes have said", ()),
+}
+"""The longest wait in each step of handover_step, as in WAITS."""
+
+LONG_SECONDS = 10.0
+"""A task without a description of its wait, such as a service's hook, is shown only after this long."""
+
+
+@dataclass(frozen=True)
+class Task:
+    """A task of a run. ``repeated``: whether it is retried until a condition holds."""
+
+    module: str
+    name: str = ""
+    arguments: Mapping = field(default_factory=dict)
+    repeated: bool = False
+
+    def waits(self) -> tuple:
+        """The description and time limit of the task's wait, as in WAITS."""
+        if self.module == "handover_step":
+            return OF_A_STEP[self.arguments["step"]]
+        if self.module not in WAITS:
+            return None, ()
+        words, limits = WAITS[self.module]
+        return words, () if self.repeated else limits
+
+
+@dataclass
+class _Wait:
+    task: Task
+    began: float
+    limit: float | None = None
+    pending: list = field(default_factory=list)
+
+
+@dataclass
+class _Step:
+    name: str
+    title: str
+    began: float
+    ended: dict = field(default_factory=dict)
+    """The time of each service's last result in this step."""
+
+
+class Progress:
+    """Turns events into a line for each service and step. ``clock`` gives seconds from any origin."""
+
+    def __init__(self, clock: Callable[[], float]):
+        self._clock = clock
+        self._services: dict = {}
+        self._step: _Step | None = None
+        self._wait: _Wait | None = None
+
+    def planned(self, services: dict) -> None:
+        """Record each node's service, from the ``services`` that fleet_plan returns."""
+        self._services.update({node: name for name, plan in services.items() for node in plan["nodes"]})
+
+    def task(self, step: str | None, title: str, task: Task | None) -> list:
+        """Record the start of a task or play, in ``step`` if any. Return the lines of the step that this ends."""
+        lines = []
+        if self._step and self._step.name != step:
+            lines = self._ended(self._step)
+            self._step = None
+        if step and not self._step:
+            self._step = _Step(step, title, self._clock())
+        self._wait = _Wait(task, self._clock()) if task else None
+        return lines
+
+    def _ended(self, step: _Step) -> list:
+        width = max((len(name) for name in (*self._services.values(), *step.ended)), default=0)
+        return [
+            f"{name.ljust(width)}  {step.title.ljust(_WIDEST)}  {ended - step.began:6.1f} s"
+            for name, ended in step.ended.items()
+        ]
+
+    def begins(self, node: str, value: Callable[[str], float | None]) -> None:
+        """Record that the task starts on a node.
+
+        ``value`` returns a variable of that node, or None if it is unset. It is consulted once per task.
+        """
+        wait = self._wait
+        if wait is None:
+            return
+        _words, limits = wait.task.waits()
+        if not wait.pending and limits:
+            values = [value(limit) if isinstance(limit, str) else limit for limit in limits]
+            wait.limit = None if None in values else sum(values)
+        wait.pending.append(node)
+
+    def ends(self, node: str, skipped: bool) -> None:
+        """The task has ended for a node."""
+        if self._wait and node in self._wait.pending:
+            self._wait.pending.remove(node)
+        if self._step and not skipped:
+            self._step.ended[self._services.get(node, node)] = self._clock()
+
+    def waiting(self, columns: int | None = None) -> tuple | None:
+        """The description of the current wait and its seconds so far; None if there is no wait.
+
+        The text is truncated to ``columns``, if given, which is why the times come first.
+        """
+        wait = self._wait
+        if wait is None or not wait.pending:
+            return None
+        seconds = self._clock() - wait.began
+        words, _limits = wait.task.waits()
+        if words is None and seconds < LONG_SECONDS:
+            return None
+        pending = list(wait.pending)
+        nodes = ", ".join(pending[:3]) + (f" and {len(pending) - 3} more" if len(pending) > 3 else "")
+        most = f", at most {max(0, wait.limit - seconds):.0f} s more," if wait.limit else ""
+        own = f"the task {wait.task.name or wait.task.module} of {nodes}"
+        said = f"waits {seconds:.0f} s{most} for {own if words is None else words.format(nodes=nodes)}"
+        step = self._step.title if self._step else ""
+        if columns and len(f"{step} {said}") > columns:
+            step = _NUMBER.sub(r"\1", step)
+        said = f"{step} {said}".lstrip()
+        return (f"{said[: columns - 3]}..." if columns and len(said) > columns else said), seconds
+
+
+_NUMBER = re.compile(r"^(\d+/\d+) .*")
+_WIDEST = len(title("restart_others"))

@@ -1,0 +1,190 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What the reading at the end of a run says of the nodes, and what follows for the verdict and the last screen."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import Node
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.node_state import (
+    NodeState,
+    availability,
+    in_words,
+)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import status_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.steadiness import seconds_to_wait
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.verdict import (
+    Terminal,
+    to_read_again,
+    verdict,
+)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
+
+STEPS_ENDED, STEADY = 1000.0, 30.0
+TIMES = {"ended": STEPS_ENDED, "steady_seconds": STEADY}
+DONE = {"timelock_lock": {"epoch": 1}, "timelock_released": {"epoch": 1, **TIMES}}
+FAILED = {
+    "timelock_lock": {"epoch": 1},
+    "timelock_intent": {"document": {"unfinished": True}},
+    "timelock_failure": {"step": "read", **Refusal("bound-moved", "It moved.").result()},
+}
+PUT_BACK = {**FAILED, "timelock_left": {"way": "back", "as_it_was": True, "words": "put back", **TIMES}}
+LEFT_HELD = {**FAILED, "timelock_left": {"way": "forward", "as_it_was": False, "words": "no node was put back"}}
+
+MIGRATED = fleets.invalidated(record=fleets.record(unfinished=False, holder=None, outcome="migrated"))
+EMBEDDED = fleets.store(record=fleets.record(unfinished=False, holder=None, outcome="put back"))
+ON_TIMELOCK, LEADERS = ("timelock",) * 3, ("leader",) * 3
+LIMIT = "--limit orders-1,orders-2,orders-3"
+
+
+def read(states, store, after=STEADY, spoil=lambda look: None):
+    """The plan that is made ``after`` the end of the steps, with the look at orders-2 spoiled."""
+    nodes = fleets.nodes(*states)
+    for node in nodes:
+        node["look"]["taken"] = {"wall": STEPS_ENDED + after}
+    spoil(nodes[1]["look"])
+    timelock = {"refusals": [], "namespaces": ["orders"]}
+    return plan_fleet(nodes, {"orders": store}, timelock, fleets.settings())["services"]["orders"]
+
+
+def run_of(services):
+    return {"run_id": "r", "services": services, "left_out": [], "refusals": [], "refused": False}
+
+
+def ended(voice, now):
+    plan = run_of({"orders": read(LEADERS, EMBEDDED)})
+    reading = {"orders": now}
+    return verdict(plan, {"orders": voice}, {}, False, reading, Terminal(command_for=lambda do: do))
+
+
+def probe(**changes):
+    return lambda look: look["probe"].update(changes)
+
+
+def started(seconds_ago):
+    return lambda look: look["probe"]["process"].update(started_at=fleets.CLOCK - seconds_ago)
+
+
+@pytest.mark.parametrize(
+    ("state", "spoil", "words"),
+    [
+        ("leader", probe(), "serving"),
+        ("timelock", probe(), "serving on TimeLock"),
+        ("timelock", lambda look: look["probe"]["process"].update(older_than_file=True), "serving"),
+        ("timelock sick", probe(), "running, but not serving"),
+        ("timelock down", probe(), "down"),
+        ("timelock down", probe(health={"ok": True}), "could not be read"),
+        ("timelock", dict.clear, "could not be read"),
+        ("held", probe(), "down, and kept from starting"),
+        ("held", lambda look: look["probe"]["process"].update(running=True), "running, and kept from starting again"),
+        ("held", probe(hold_intact=False), "configuration rewritten by somebody else, and down"),
+    ],
+)
+def test_a_node_is_called_what_it_was_read_to_be(state, spoil, words):
+    (node,) = fleets.nodes(state)
+    spoil(node["look"])
+    assert NodeState.of(Node.of(node)).words == words
+
+
+@pytest.mark.parametrize(
+    ("states", "service"),
+    [
+        (("serving", "serving"), "up"),
+        (("serving", "unknown"), "up on 1 of 2 nodes"),
+        (("down", "not serving"), "down"),
+        (("down", "unknown"), None),
+    ],
+)
+def test_a_service_is_down_only_if_every_node_was_read(states, service):
+    assert availability(dict(zip("ab", map(NodeState, states), strict=True))) == service
+
+
+def test_nodes_are_grouped_by_their_state_and_many_are_counted():
+    states = {"first": NodeState("serving"), **dict.fromkeys("abcdefgh", NodeState("down"))}
+    assert in_words(states) == "first: serving; a, b, c, d, e, f and 2 more: down"
+
+
+@pytest.mark.parametrize(
+    ("other", "seconds"),
+    [({}, 20), (PUT_BACK, 20), ({"timelock_released": {**TIMES, "ended": STEPS_ENDED + 5}}, 25), (LEFT_HELD, 0)],
+)
+def test_a_run_waits_once_for_its_last_service_and_not_while_one_is_left_down(other, seconds):
+    voices = {"orders": DONE, "users": other}
+    assert seconds_to_wait(voices, STEPS_ENDED + 10) == seconds
+    assert seconds_to_wait(voices, STEPS_ENDED + 99) == 0
+
+
+def test_a_run_reads_again_what_it_was_to_move_and_what_was_not_up():
+    idle = {"up": read(ON_TIMELOCK, MIGRATED), "down": read(("timelock down",) * 3, MIGRATED)}
+    plan = run_of({**idle, "moved": read(LEADERS, EMBEDDED)})
+    assert to_read_again(plan) == ["moved", "down"]
+    assert to_read_again(run_of(idle)) == to_read_again({**plan, "refused": True}) == []
+
+
+@pytest.mark.parametrize(("after", "watched"), [(STEADY, None), (4.0, 4)])
+def test_a_service_is_migrated_if_it_is_read_so_and_a_short_watch_is_told(after, watched):
+    told = ended(DONE, read(ON_TIMELOCK, MIGRATED, after, started(after)))
+    end = told["services"]["orders"]
+    assert (end["outcome"], len(end["serving"]), end["watched_seconds"]) == ("migrated", 3, watched)
+    assert (told["not_migrated"], told["last_screen"]) == ([], [])
+    assert any("watched for only 4 s" in line for line in told["lines"]) == bool(watched)
+
+
+@pytest.mark.parametrize(
+    ("reading", "code", "headline"),
+    [
+        ((("timelock down",) * 3, MIGRATED), "node-unhealthy", "orders is down."),
+        ((("timelock", "timelock sick", "timelock"), MIGRATED), "node-unhealthy", "orders is up on 2 of 3 nodes."),
+        ((ON_TIMELOCK, MIGRATED, STEADY, started(5)), "node-unhealthy", "orders is up."),
+        ((ON_TIMELOCK, MIGRATED, STEADY, dict.clear), "node-lost", "orders is up on 2 of 3 nodes."),
+        ((("timelock", "leader", "timelock"), MIGRATED), "node-on-old-service", "orders is up."),
+        ((ON_TIMELOCK, {"refusal": Refusal("kvs-unreachable", "Refused.")}), "kvs-unreachable", "orders is up."),
+        ((LEADERS, EMBEDDED), "config-drifted", "orders is up."),
+        (None, "node-lost", "orders could not be read at the end."),
+    ],
+)
+def test_a_service_whose_steps_have_all_passed_has_failed_if_it_is_read_otherwise(reading, code, headline):
+    now = reading and read(*reading)
+    told = ended(DONE, now)
+    end = told["services"]["orders"]
+    assert (end["outcome"], end["failure"]["code"], told["not_migrated"]) == ("failed", code, ["orders"])
+    assert told["last_screen"][0].startswith(headline)
+    assert end["now"] == (now and status_of(now))
+
+
+@pytest.mark.parametrize(
+    ("second", "left"), [("leader", "put back: the service runs as before"), ("leader down", "put back")]
+)
+def test_a_service_that_was_put_back_runs_as_before_only_if_it_is_read_so(second, left):
+    assert ended(PUT_BACK, read(("leader", second, "leader"), EMBEDDED))["services"]["orders"]["left"] == left
+
+
+def test_the_last_screen_has_the_state_the_cause_and_the_commands_and_the_report_has_the_evidence():
+    cause = probe(cause={"line": "OutOfMemoryError", "evidence": "at Main.java:1"})
+    told = ended(DONE, read(("timelock down seen",) * 3, {**MIGRATED, "sessions": []}, spoil=cause))
+    screen = [line.strip() for line in told["last_screen"]]
+    assert screen[1:3] == [
+        "Nodes: orders-1, orders-2, orders-3: down.",
+        "Cause (node-unhealthy): orders-2: OutOfMemoryError",
+    ]
+    assert (screen[-3], screen[-1]) == (f"server_list.yml {LIMIT}", f"reverse.yml {LIMIT}")
+    end = told["services"]["orders"]
+    assert (end["command"], end["evidence"]) == (screen[-3], {"orders-2": "at Main.java:1"})
+    assert "Main.java" not in " ".join(screen)
+
+
+def test_of_forty_failed_services_the_screen_has_those_that_are_down_the_count_and_where_to_read_on():
+    before, up, down = read(LEADERS, EMBEDDED), read(LEADERS, EMBEDDED), read(("leader down",) * 3, EMBEDDED)
+    failed = {f"s{number}": down if number >= 30 else up for number in range(40)}
+    now = {**failed, "later": up}
+    plan = run_of({name: {**before, "service": name} for name in now})
+    voices = {**dict.fromkeys(failed, PUT_BACK), "later": {}}
+    told = verdict(plan, voices, {}, False, now)
+    waiting, count, first, *_more = screen = told["last_screen"]
+    assert len(screen) <= 23 and len(told["failures"]) == 41
+    assert waiting == "Not begun: later." and first.startswith("s30 is down.")
+    assert count.startswith("40 services have failed, and 10 of them are not wholly up. Read on in the report")

@@ -1,0 +1,44 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What the plan shows besides each service's own state."""
+
+from __future__ import annotations
+
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.plan_lines import (
+    hook_warnings,
+    shown_table,
+)
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
+
+
+def plan(nodes, playing=None):
+    settings = fleets.settings(playing=playing or [node["name"] for node in nodes])
+    return plan_fleet(nodes, {"orders": fleets.store()}, fleets.TIMELOCK, settings)
+
+
+def test_no_service_would_move_if_a_host_is_refused_for_its_name():
+    nodes = [fleets.node(number) for number in (1, 2, 3)]
+    assert shown_table(plan(nodes))[1].endswith(" migrate")
+    nodes[0]["name"] = "orders*"
+    planned = plan(nodes)
+    assert planned["reasons"][0].startswith("inventory-name-unusable: ")
+    assert shown_table(planned)[1].endswith(" refused")
+    assert shown_table(planned)[2:] == planned["table"][2:]
+
+
+def test_a_limit_that_takes_a_host_for_its_group_is_told_to_name_every_node():
+    nodes = [fleets.node(1, name="orders", hides_group=True), fleets.node(2), fleets.node(3)]
+    reason = plan(nodes, playing=["orders"])["reasons"][0]
+    assert "orders names a host and a group" in reason and "--limit orders,orders-2,orders-3" in reason
+
+
+def test_a_hook_that_may_fail_is_said_once_and_only_of_a_service_that_would_move():
+    nodes = [fleets.node(number) for number in (1, 2)]
+    for node in nodes:
+        node["look"]["hook_warnings"] = ["'pool' is undefined"]
+    said = "Warning: a hook may fail on orders-1, orders-2: 'pool' is undefined."
+    assert hook_warnings(nodes, {"orders": {"todo": "migrate"}}) == [said]
+    assert hook_warnings(nodes, {"orders": {"todo": "nothing"}}) == []

@@ -1,0 +1,60 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Which services are rehearsed, and what the plan and the status say of it."""
+
+from __future__ import annotations
+
+from datetime import datetime
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.expected import expected
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
+
+LISTED = {"refusals": [], "namespaces": ["orders"]}
+
+
+def plan(modes=("leader",) * 3, store=None, timelock=fleets.TIMELOCK, quorum=2, **settings):
+    nodes = [fleets.node(n, look=fleets.look(n, mode, running=mode != "held")) for n, mode in enumerate(modes, 1)]
+    for node in nodes:
+        node["look"]["config"]["quorum"] = quorum
+    return plan_fleet(nodes, {"orders": store or fleets.store()}, timelock, fleets.settings(**settings))
+
+
+@pytest.mark.parametrize(("quorum", "todo"), [(2, "rehearse"), (3, "refused"), (0, "refused")])
+def test_one_node_at_a_time_needs_a_quorum_without_it(quorum, todo):
+    assert plan(quorum=quorum, rehearsal="rolling")["services"]["orders"]["todo"] == todo
+
+
+def test_a_migrated_service_does_not_keep_the_others_from_their_turns():
+    planned = plan(("timelock",) * 3, fleets.invalidated(), LISTED, rehearsal="rolling")
+    assert (planned["refused"], planned["services"]["orders"]["todo"]) == (False, "nothing")
+
+
+def test_a_node_that_a_killed_rehearsal_has_left_held_comes_first_and_status_names_the_rehearsal():
+    killed = {"modes": ("leader", "held", "leader"), "store": fleets.store(record=fleets.record(rehearsal="rolling"))}
+    turns = plan(**killed, rehearsal="rolling")["services"]["orders"]["turns"]
+    assert turns == [["orders-2"], ["orders-1"], ["orders-3"]]
+    do = fleet_status(plan(**killed))["services"]["orders"]["do"]
+    assert do == "rehearse.yml --limit orders-1,orders-2,orders-3 -e timelock_rehearse_rolling=true"
+
+
+@pytest.mark.parametrize(
+    "store", [fleets.invalidated(record=fleets.record()), fleets.store(record=fleets.record(own_migration=True))]
+)
+def test_a_migration_that_is_past_its_point_of_no_return_is_not_rehearsed(store):
+    assert plan(("held",) * 3, store, LISTED, rehearsal="whole")["services"]["orders"]["todo"] == "left alone"
+
+
+@pytest.mark.parametrize(("outage", "how", "estimate"), [(12.5, "with an outage of 12.5 s", 12.5), (None, "one", 11.0)])
+def test_the_plan_says_when_a_service_was_rehearsed_and_expects_what_was_measured(outage, how, estimate):
+    assert plan()["rehearsal_lines"] == ["Not rehearsed: orders. rehearse.yml does that."]
+    last = {"at": "2026-12-01T10:00:00Z", "run_id": "r", "restart_seconds": 9.0, "outage_seconds": outage}
+    planned = plan(store=fleets.store(record={"epoch": 1, "outcome": "rehearsed", "rehearsed": last}))
+    (line,) = planned["rehearsal_lines"]
+    assert line.startswith(f"orders: rehearsed at 2026-12-01T10:00:00Z, {how}")
+    times = expected(planned["services"], {"at_once": 1, "sizes": [3]}, [], {"orders": 60}, datetime(2026, 12, 2))
+    assert times["outage_seconds"] == {"orders": estimate}

@@ -1,0 +1,103 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Who gets another list of TimeLock's servers, and who may not."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks import timestamp_source_checks
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
+
+LISTED = {"refusals": [], "namespaces": ["orders"], "fresh": {"orders": 3_000_000}}
+
+
+def service(*lists, store=None, timelock=LISTED, direction="new list"):
+    """The plan of a service on TimeLock, whose nodes have these lists of servers."""
+    nodes = [fleets.node(number, look=fleets.look(number, "timelock")) for number in range(1, len(lists) + 1)]
+    for node, servers in zip(nodes, lists, strict=True):
+        node["look"]["config"]["timelock"]["servers"] = servers
+        node["look"]["config"]["shared"]["timelock_servers"] = servers
+    settings = {"direction": direction}
+    nodes = fleets.telling(nodes, settings)
+    planned = plan_fleet(nodes, {"orders": store or fleets.invalidated()}, timelock, fleets.settings(**settings))
+    return planned["services"]["orders"]
+
+
+OLD = [*fleets.SERVERS[:2], "https://tl-9:8421"]
+
+
+@pytest.mark.parametrize(("lists", "todo"), [((OLD, OLD), "new list"), ((fleets.SERVERS, OLD), "new list"),
+                                             ((fleets.SERVERS, fleets.SERVERS[::-1]), "nothing")])  # fmt: skip
+def test_nodes_with_another_list_get_the_new_one(lists, todo):
+    planned = service(*lists)
+    other = [[f"orders-{number}"] for number, used in enumerate(lists, 1) if used == OLD]
+    assert (planned["todo"], planned["refusals"], planned["turns"]) == (todo, [], other)
+
+
+def test_migrate_names_the_playbook():
+    (refusal, *_others) = service(OLD, OLD, direction="migrate")["refusals"]
+    assert refusal["code"] == "config-other-timelock" and "run server_list.yml" in refusal["do"]
+
+
+@pytest.mark.parametrize(
+    ("lists", "changes", "code"),
+    [
+        ((["https://other:1"],) * 2, {}, "config-other-timelock"),
+        ((OLD, OLD), {"store": fleets.store()}, "rename-not-migrated"),
+        ((OLD, OLD), {"store": fleets.invalidated(record=fleets.record())}, "rename-not-migrated"),
+        ((OLD, OLD), {"timelock": {**LISTED, "fresh": {"orders": 1_999_999}}}, "timelock-behind-backup"),
+        ((OLD, OLD), {"timelock": {**LISTED, "namespaces": []}}, "timelock-behind-backup"),
+    ],
+)
+def test_a_list_of_another_cluster_and_a_service_that_is_not_on_timelock_are_refused(lists, changes, code):
+    assert code in [refusal["code"] for refusal in service(*lists, **changes)["refusals"]]
+
+
+def test_a_node_that_a_run_has_left_held_is_taken_up_again():
+    held = fleets.look(2, "held", running=False)
+    nodes = [fleets.node(1, look=fleets.look(1, "timelock")), fleets.node(2, look=held)]
+    held["config"]["shared"] |= {"mode": "timelock", "leader_count": 0}
+    held["config"]["timelock"] = {"servers": OLD}
+    held["probe"]["hold"] = {"run_id": "earlier", "playbook": "server_list.yml", "since": "2026-12-21T01:02:03Z"}
+    store = fleets.invalidated(record={"epoch": 3, "unfinished": False, "namespace": "orders", "servers": OLD})
+    for direction, todo in (("new list", "new list"), ("migrate", "refused")):
+        settings = fleets.settings(direction=direction)
+        planned = plan_fleet(nodes, {"orders": store}, LISTED, settings)["services"]["orders"]
+        assert planned["todo"] == todo, planned["refusals"]
+        assert planned["held_since"] == {"orders-2": "2026-12-21T01:02:03Z"}
+
+
+def test_nodes_that_do_not_serve_come_first_and_one_that_is_only_down_is_not_held():
+    looks = [fleets.look(number, "timelock", running=number != 3) for number in (1, 2, 3)]
+    looks[0]["config"]["timelock"]["servers"] = OLD
+    looks[1]["probe"]["health"]["ok"] = False
+    nodes = [fleets.node(number, look=look) for number, look in enumerate(looks, 1)]
+    settings = fleets.settings(direction="new list")
+    planned = plan_fleet(nodes, {"orders": fleets.invalidated()}, LISTED, settings)["services"]["orders"]
+    assert planned["turns"] == [["orders-2", "orders-3"], ["orders-1"]]
+    assert planned["nodes_to_stop"] == ["orders-1", "orders-2"]
+
+    looks[2]["probe"]["process"]["listening"] = [8080]
+    planned = plan_fleet(nodes, {"orders": fleets.invalidated()}, LISTED, settings)["services"]["orders"]
+    assert [refusal["code"] for refusal in planned["refusals"]] == ["probe-blind"]
+
+
+def _down_beside(first, store):
+    nodes = [fleets.node(1, look=first), fleets.node(2, look=fleets.look(2, "timelock", running=False))]
+    return plan_fleet(nodes, {"orders": store}, LISTED, fleets.settings(direction="new list"))["services"]["orders"]
+
+
+def test_no_node_is_started_beside_a_process_from_before_its_file_for_timelock(monkeypatch):
+    monkeypatch.setattr(timestamp_source_checks, "_is_connected", lambda _service, _node: False)
+    old = fleets.look(1, "timelock")
+    old["probe"]["process"]["older_than_file"] = True
+    assert [one["code"] for one in _down_beside(old, fleets.invalidated())["refusals"]] == ["node-on-old-service"]
+
+
+def test_a_service_that_never_had_a_timestamp_table_is_started_too():
+    absent = fleets.store(state="absent", bound=None, code="bound-absent", reason="There is no table.")
+    planned = _down_beside(fleets.look(1, "timelock", running=False), absent)
+    assert (planned["refusals"], planned["turns"]) == ([], [["orders-1", "orders-2"]])

@@ -1,0 +1,121 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the steps of a service are told, from what its nodes have registered."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.arguments import known_so_far, node_results
+
+NODES = ["one", "two", "three"]
+SETTINGS = {
+    "service": "orders", "nodes": NODES, "run_id": "r1", "playbook": "migrate.yml", "view": {"kind": "store"},
+    "other_clients": [], "session_wait": 15, "quiet_seconds": "15", "idle_seconds": "70",
+}  # fmt: skip
+SKIPPED = {"skipped": True}
+
+
+def prepared(seen=NODES, **plan):
+    """The variables of a coordinator whose nodes are staged."""
+    plan = {"todo": "migrate", "fence": None, "resuming": False, **plan}
+    return {
+        "timelock_now": {"services": {"orders": {"nodes": NODES, "nodes_to_stop": NODES, **plan}}},
+        "timelock_lock": {"epoch": 3, "holder": {"user": "ops", "host": "controller"}},
+        "timelock_intent": {"document": {"sessions_seen": seen}},
+        "timelock_staged": {"at": 1.0},
+    }
+
+
+@pytest.mark.parametrize(
+    ("settings", "seen", "seconds"),
+    [
+        ({}, NODES, 15),
+        ({}, NODES[:2], 70),
+        ({"view": {"kind": "hosts"}}, NODES, 15),
+        ({"view": {"kind": "hosts"}, "other_clients": ["127.0.0.9"]}, NODES, 70),
+        ({"view": {"kind": "nodes"}}, NODES, 70),
+    ],
+)
+def test_an_idle_client_is_waited_for_unless_the_store_shows_every_client(settings, seen, seconds):
+    assert known_so_far(SETTINGS | settings, [prepared(seen), {}, {}])["quiet_wait"] == seconds
+
+
+def test_it_is_waited_for_too_if_only_a_finished_run_has_seen_the_nodes_at_the_store():
+    all_down = prepared(sessions_recalled=True)
+    assert known_so_far(SETTINGS, [all_down, {}, {}])["quiet_wait"] == 70
+
+
+def test_sessions_of_nodes_that_serve_again_are_not_waited_for():
+    known = known_so_far(SETTINGS, [prepared(nodes_to_stop=NODES[1:]), {}, {}])
+    assert (known["all_are_down"], known["session_wait"]) == (False, 0)
+
+
+def test_the_lock_is_taken_above_the_highest_epoch_that_any_node_has_obeyed():
+    looks = [{"unreachable": True}, {"probe": {"epoch": {"epoch": 7}}}, {"probe": {"epoch": None}}]
+    assert known_so_far(SETTINGS, [{"atlasdb_look": look} for look in looks])["obeyed_epoch"] == 7
+
+
+def test_a_run_that_was_refused_the_lock_has_nothing_to_show_a_node():
+    refused = {"timelock_now": {"failed": True}, "timelock_lock": {"failed": True, "holder": {"user": "another"}}}
+    assert "run" not in known_so_far(SETTINGS, [refused, {}, {}])
+
+
+def test_no_outage_begins_unless_every_node_is_staged():
+    refused = prepared() | {"timelock_staged": {"failed": True, "at": 1.0}}
+    assert "down_since" not in known_so_far(SETTINGS, [refused, {}, {}])
+
+
+def test_a_node_that_had_to_stop_has_a_result_even_if_it_said_nothing():
+    stopped = {"changed": True}
+    nodes = [prepared(nodes_to_stop=NODES[1:]) | {"atlasdb_offline": SKIPPED}, {"atlasdb_offline": stopped}, {}]
+    results = node_results(SETTINGS, nodes)
+    assert (results["stopped"], results["all"]["stopped"]) == ([stopped, {}], [SKIPPED, stopped, {}])
+
+
+def test_a_node_whose_hook_has_failed_before_its_stop_is_not_called_lost():
+    failure = {"step": "stop", "code": "unexpected", "msg": "The balancer says no."}
+    _first, second, third = node_results(SETTINGS, [prepared(), {"timelock_failure": failure}, {}])["stopped"]
+    assert (second["code"], third) == ("hook-failed", {})
+    assert second["found"] == "atlasdb_before_stop_tasks failed: The balancer says no."
+
+
+@pytest.mark.parametrize(
+    ("together", "direction", "way", "plan", "first"),
+    [
+        (False, "migrate", "migrate", {}, NODES[:1]),
+        (False, "reverse", "reverse", {"start_first": NODES[:2]}, NODES[:2]),
+        (True, "migrate", "migrate", {"migration": "manual"}, NODES),
+        (True, "migrate", "migrate", {"migration": "automated"}, NODES),  # a repair
+        (True, "migrate", "automated", {"migration": "automated"}, NODES[:1]),
+        (True, "reverse", "automated", {"migration": "automated", "start_first": NODES[:2]}, NODES),
+    ],
+)
+def test_all_nodes_start_together_where_that_is_asked_for_unless_a_client_migrates_itself(
+    together, direction, way, plan, first
+):
+    settings = SETTINGS | {"start_together": together, "direction": direction, "way": way}
+    assert known_so_far(settings, [prepared(**plan), {}, {}])["first_nodes"] == first
+
+
+@pytest.mark.parametrize(
+    ("way", "plan", "first"),
+    [
+        ("migrate", {"resuming": True, "has_served": False}, NODES[:1]),
+        ("migrate", {"resuming": True, "has_served": True}, NODES),
+        ("automated", {"resuming": True, "has_served": True}, NODES[:1]),
+        ("rename", {"resuming": True, "has_served": True, "todo": "rename", "renamed": []}, NODES[:1]),
+        ("rename", {"resuming": True, "todo": "rename", "renamed": NODES[:1]}, NODES),
+        ("rename", {"todo": "rename", "renames_back": True}, NODES),
+    ],
+)
+def test_they_do_so_too_where_their_configuration_was_tried_before(way, plan, first):
+    settings = SETTINGS | {"direction": plan.get("todo", "migrate"), "way": way}
+    assert known_so_far(settings, [prepared(**plan), {}, {}])["first_nodes"] == first
+
+
+def test_the_first_nodes_still_count_as_started_when_they_have_skipped_the_start_of_the_others():
+    serving, failed = {"changed": False}, {"failed": True}
+    first = prepared(start_first=NODES[:2]) | {"atlasdb_online": SKIPPED, "timelock_serving_first": serving}
+    results = node_results(SETTINGS, [first, {"atlasdb_online": SKIPPED}, {"atlasdb_online": failed}])
+    assert (results["all"]["started"], results["started_later"]) == ([serving, serving, failed], [failed])

@@ -1,0 +1,73 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""How a step waits for a store that is away."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import coordinator
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.coordinator import Do
+
+AWAY = {"failed": True, "code": "kvs-unreachable"}
+LOST = {**AWAY, "fate_unknown": True}
+REFUSED = {"failed": True, "code": "bound-moved", "fate_unknown": False}
+
+
+class Clock:
+    now = 0.0
+
+    def monotonic(self):
+        return self.now
+
+    def sleep(self, seconds):
+        self.now += seconds
+
+
+@pytest.fixture
+def clock(monkeypatch):
+    monkeypatch.setattr(coordinator, "time", Clock())
+    return coordinator.time
+
+
+def step(clock, answers, patience=60.0, takes=0.0, reconnect_seconds=0.0):
+    """A step whose modules give the ``answers`` in turn, the last one for ever, and each ``takes`` some seconds."""
+    answers = list(answers)
+
+    def run(_module, _arguments, _step):
+        clock.sleep(takes)
+        return answers.pop(0) if len(answers) > 1 else answers[0]
+
+    return Do(run, "timestamp_invalidate", patience, reconnect_seconds)
+
+
+@pytest.mark.parametrize(
+    ("answers", "came"),
+    [
+        ([AWAY, AWAY, {"changed": True}], {"changed": True}),
+        ([LOST, {"changed": False}], {"changed": False}),
+        ([AWAY, REFUSED, {"changed": True}], REFUSED),
+        ([LOST, AWAY, REFUSED], {**REFUSED, "fate_unknown": True}),
+        ([LOST, AWAY], LOST),
+    ],
+)
+def test_a_store_is_asked_until_it_answers_and_a_lost_answer_stays_unknown_unless_the_effect_is_seen(
+    clock, answers, came
+):
+    assert step(clock, answers)("timestamp_invalidate", may_fail=True) == came
+
+
+@pytest.mark.parametrize(("patience", "takes", "at_most"), [(0, 0, 0), (60, 0, 62), (60, 10, 92)])
+def test_a_step_waits_for_its_timeout_once_however_often_it_asks(clock, patience, takes, at_most):
+    do = step(clock, [AWAY], patience, takes)
+    assert do("timestamp_info", may_fail=True) == do("timestamp_invalidate", may_fail=True) == AWAY
+    assert patience <= clock.now <= at_most
+
+
+@pytest.mark.parametrize(("answers", "seen"), [([{"proof": "nobody"}, REFUSED], False), ([AWAY, {}, REFUSED], True)])
+def test_after_the_store_was_away_a_forgotten_client_has_time_to_connect_again_before_the_sessions_count(
+    clock, answers, seen
+):
+    came = step(clock, answers, reconnect_seconds=15)("kvs_sessions_info", may_fail=True)
+    assert (came == REFUSED, clock.now > 15) == (seen, seen)

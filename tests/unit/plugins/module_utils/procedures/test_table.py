@@ -1,0 +1,111 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The steps, of which the role takes what they are called, and their order."""
+
+from __future__ import annotations
+
+import re
+from itertools import groupby
+from pathlib import Path
+
+import pytest
+import yaml
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import table as steps
+
+ROOT = Path(__file__).parents[5]
+TASKS = ROOT / "roles/timelock/tasks"
+
+
+def test_a_run_is_known_by_its_plan_and_a_clients_own_migration_by_the_step_that_it_came_to():
+    assert steps.way_of("migrate", ["prepare", "stop"]) == "migrate"
+    assert steps.way_of("migrate", ["prepare", "own_migration", "put_back"]) == "automated"
+    assert steps.way_of("reverse", ["prepare", "quiet_stop"]) == "reverse"
+
+
+@pytest.mark.parametrize(
+    ("step", "way", "title"),
+    [
+        ("read", "migrate", "3/9 Read TS"),
+        ("read_back", "migrate", "6/9 Read back"),
+        ("report", "automated", "7/7 Report"),
+        (steps.PUT_BACK, "reverse", "Put back"),
+        ("of_a_later_version", "rename", "of_a_later_version"),
+    ],
+)
+def test_a_step_is_called_by_its_number_on_its_way(step, way, title):
+    assert steps.title(step, way) == title
+
+
+@pytest.mark.parametrize(
+    ("plan", "repair", "way"),
+    [
+        ({}, False, "migrate"),
+        ({"migration": "automated"}, False, "automated"),
+        ({"migration": "automated"}, True, "migrate"),
+        ({"migration": "automated", "todo": "reverse"}, False, "reverse"),
+        ({"migration": "automated", "todo": "rehearse", "rehearsal": "whole"}, False, "rehearse"),
+        ({"todo": "rehearse", "rehearsal": "rolling"}, False, "rolling"),
+        ({"todo": "nothing"}, False, None),
+    ],
+)
+def test_a_service_takes_the_way_of_its_plan(plan, repair, way):
+    services = {"orders": {"todo": "migrate", "migration": "manual", "rehearsal": None, **plan}}
+    assert steps.service_ways(services, repair).get("orders") == way
+
+
+def tasks(name):
+    return yaml.safe_load((TASKS / name).read_text(encoding="utf-8"))
+
+
+def entries(way):
+    """The entries of a way's file that belong to a step."""
+    (file,) = steps.for_role(way)["files"]
+    return [entry for entry in tasks(f"{file}.yml") if "timelock_step" in entry.get("vars", {})]
+
+
+@pytest.mark.parametrize("way", steps.WAYS)
+def test_the_file_of_a_way_lists_its_steps_in_their_order_and_by_the_titles_that_a_run_prints(way):
+    taken = [step for step, _parts in groupby(entry["vars"]["timelock_step"] for entry in entries(way))]
+    # The last entry of a migration or a rename puts the service back by way of recover.yml.
+    assert taken == [*steps.WAYS[way], *([] if way in ("migrate", "automated", "rename") else [steps.PUT_BACK])]
+    titled = {entry["vars"]["timelock_step"]: entry["name"] for entry in entries(way) if entry["name"][0] == "("}
+    assert titled == steps.for_role(way)["titles"]
+
+
+@pytest.mark.parametrize("way", steps.WAYS)
+def test_every_step_is_skipped_after_a_failure_and_notes_its_own_by_one_rescue(way):
+    for entry in entries(way):
+        if entry["vars"]["timelock_step"] != steps.PUT_BACK:
+            imported = entry.get("ansible.builtin.import_tasks")
+            (step,) = tasks(imported or entry["ansible.builtin.include_tasks"])
+            assert entry["when"] == "timelock_goes_on"
+            assert [task["ansible.builtin.import_tasks"] for task in step["rescue"]] == ["failed.yml"]
+            # Ansible prints the name of an include, and not that of an import.
+            assert ("{{ timelock_title }}" in [task["name"] for task in step["block"]]) == bool(imported)
+
+
+def test_the_role_calls_every_task_of_the_table_and_no_other():
+    files = "".join(path.read_text(encoding="utf-8") for path in TASKS.glob("*.yml"))
+    assert set(re.findall(r"handover_step:\n +step: (\w+)", files)) == set(steps.TASKS)
+
+
+def test_the_page_on_safety_calls_the_steps_of_a_migration_as_a_run_does():
+    page = (ROOT / "docs/how-it-stays-safe.md").read_text(encoding="utf-8")
+    titles = " | ".join(steps.title(step) for step in steps.steps_of("migrate"))
+    headings = re.findall(r"^### (\d/9 (?!and)[\w -]+)", page, re.MULTILINE)
+    assert len(headings) > 5
+    assert [heading for heading in headings if heading not in titles] == []
+
+
+def test_one_node_answers_for_all_only_that_an_include_is_not_needed():
+    """Otherwise a hook, a fence or putting back would be done for the first node alone."""
+    outer = [task for path in TASKS.glob("*.yml") for task in tasks(path.name)]
+    every = [*outer, *(inner for task in outer for inner in task.get("block", []))]
+    asking = [task for task in every if "timelock_is_alone" in str(task.get("run_once"))]
+    assert len(asking) > 4
+    for task in asking:
+        needed = task["when"] if isinstance(task["when"], str) else task["when"][0]
+        unless = f"({needed})" if " " in needed else needed
+        assert task["run_once"] == f"{{{{ timelock_is_alone and not {unless} }}}}"
+        assert "ansible.builtin.include_tasks" in task

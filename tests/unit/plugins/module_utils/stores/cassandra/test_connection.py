@@ -1,0 +1,56 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+import ssl
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.route import Way, taking
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import (
+    connection as cassandra_connection,
+)
+from cassandra import OperationTimedOut
+from cassandra.cluster import NoHostAvailable
+
+
+def test_certificates_are_read_no_more_strictly_than_java_does():
+    """Python 3.13 and later refuse one without an identifier of its authority's key, unless they are told otherwise."""
+    context = cassandra_connection._tls({"tls": True})
+    assert not context.verify_flags & ssl.VERIFY_X509_STRICT
+    assert context.verify_mode == ssl.CERT_REQUIRED
+
+
+def test_by_way_of_another_host_our_own_clients_are_those_with_our_login_and_a_driver_that_atlasdb_has_not():
+    connection = cassandra_connection.CassandraConnection.__new__(cassandra_connection.CassandraConnection)
+    connection.user = "orders"
+    elsewhere = Way()
+    elsewhere.is_straight = False
+    with taking(elsewhere):
+        is_own = connection.tells_own()
+    clients = [
+        {"user": user, "application": application, "address": "10.0.0.9", "port": 4711}
+        for user in ("orders", "users")
+        for application in (cassandra_connection.DRIVER_NAME, "DataStax Java driver")
+    ]
+    assert [is_own(client) for client in clients] == [True, False, False, False]
+
+
+@pytest.mark.parametrize(
+    ("errors", "tries"),
+    [({"10.0.0.9": OperationTimedOut()}, 2), (["10.0.0.9"], 2), ({"10.0.0.9": ConnectionRefusedError()}, 1)],
+)
+def test_only_a_connection_that_may_have_been_slow_is_tried_again_and_only_once(monkeypatch, errors, tries):
+    """The driver lists hosts without a cause if its first connection was made, and those for statements were not."""
+    tried = []
+
+    def connect(cluster, **_options):
+        tried.append(cluster)
+        raise NoHostAvailable("Unable to connect to any servers", errors)
+
+    monkeypatch.setattr(cassandra_connection.Cluster, "connect", connect)
+    with pytest.raises(Refusal, match="kvs-unreachable: No connection"):
+        cassandra_connection.CassandraConnection({"hosts": ["127.0.0.1"]})
+    assert len(tried) == tries

@@ -1,0 +1,54 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.record import covers, together
+
+LOCATOR = "org.apache.cassandra.locator."
+ONE, TWO = {"east": 6}, {"east": 6, "west": 6}
+
+
+def by_datacentre(**copies):
+    return {"class": f"{LOCATOR}NetworkTopologyStrategy", **{name: str(number) for name, number in copies.items()}}
+
+
+def anywhere(copies):
+    return {"class": f"{LOCATOR}SimpleStrategy", "replication_factor": str(copies)}
+
+
+EAST, WEST, BOTH = by_datacentre(east=3), by_datacentre(west=3), by_datacentre(east=3, west=3)
+
+
+@pytest.mark.parametrize(
+    ("record", "service", "nodes", "enough"),
+    [
+        (EAST, EAST, ONE, True),
+        (by_datacentre(east=1), EAST, ONE, False),
+        (by_datacentre(east=5), EAST, ONE, True),
+        (by_datacentre(east=1), EAST, {"east": 1}, True),
+        (EAST, BOTH, TWO, False),
+        (BOTH, EAST, TWO, True),
+        (EAST, WEST, TWO, False),
+        (EAST, by_datacentre(east=3, gone=3), ONE, True),
+        (anywhere(3), EAST, ONE, True),
+        (anywhere(2), EAST, ONE, False),
+        (EAST, anywhere(3), ONE, True),
+        (anywhere(6), EAST, TWO, False),
+        (anywhere(3), anywhere(3), TWO, True),
+        (EAST, anywhere(3), TWO, False),
+        (BOTH, anywhere(3), TWO, True),
+        (by_datacentre(east="3/1"), EAST, ONE, False),
+    ],
+)
+def test_records_have_as_many_copies_as_the_service_in_each_datacentre_or_are_at_risk(record, service, nodes, enough):
+    assert covers(record, service, nodes) == enough
+    assert covers(together([record, service], nodes), record, nodes)
+    assert covers(together([record, service], nodes), service, nodes)
+
+
+def test_services_that_are_kept_alike_have_their_records_kept_in_the_same_words():
+    assert together([EAST, EAST], TWO) == EAST
+    assert together([by_datacentre(east=3, west=1), by_datacentre(west=2)], TWO) == by_datacentre(east=3, west=2)

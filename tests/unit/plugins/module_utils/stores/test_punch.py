@@ -1,0 +1,77 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""How AtlasDB's table of timestamps by wall clock is read."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import punch as cassandra_punch
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import Punch, key_of, millis_of, newest_of
+from hypothesis import given
+from hypothesis import strategies as st
+
+MINUTE = 60_000
+NOW = 1_790_000_000_000
+
+
+def test_a_key_is_atlasdb_s_own():
+    assert key_of(10_001).hex() == "58ee"
+    assert key_of(1_790_000_000_000).hex() == "065f3baf93ff"
+
+
+@given(st.integers(0, 2**56 - 1), st.integers(0, 2**56 - 1))
+def test_the_newest_row_comes_first_and_its_key_tells_when_it_was_written(one, other):
+    assert millis_of(key_of(one)) == one
+    assert (key_of(one) < key_of(other)) == (one > other)
+
+
+class Cluster:
+    """Has a row for each minute until NOW, and one that a wrong clock has dated a year ahead."""
+
+    rows = sorted([(key_of(NOW - MINUTE * ago), 900 - ago) for ago in range(100)] + [(key_of(NOW + 10**10), 7)])
+
+    def __init__(self, partitioner):
+        self.partitioner = partitioner
+        self.read = 0
+
+    def look(self, statement, _parameters=()):
+        return [{"partitioner": self.partitioner}] if "system.local" in statement else [{"id": "1"}]
+
+    def scan(self, statement, _seconds, _quorum):
+        _table, _where, sought = statement.partition("token(0x")
+        first = bytes.fromhex(sought.partition(")")[0])
+        rows = [row for row in self.rows if row[0] >= first]
+        rows = rows[: int(statement.rpartition(" LIMIT ")[2])] if " LIMIT " in statement else rows
+        self.read += len(rows)
+        return ({"key": key, "column2": ~timestamp} for key, timestamp in rows)
+
+
+ORDERED = [
+    "org.apache.cassandra.dht.ByteOrderedPartitioner",
+    "com.palantir.atlasdb.keyvalue.cassandra.dht.AtlasDbPartitioner",
+    "com.palantir.atlasdb.keyvalue.cassandra.dht.AtlasDbOrderedPartitioner",
+]
+HASHED = "org.apache.cassandra.dht.Murmur3Partitioner"
+
+
+@pytest.mark.parametrize("partitioner", [*ORDERED, HASHED])
+def test_the_newest_rows_are_found_beside_one_of_a_wrong_clock(partitioner, monkeypatch):
+    monkeypatch.setattr(cassandra_punch.time, "time", lambda: NOW / 1000)
+    cluster = Cluster(partitioner)
+    assert cassandra_punch.highest(cluster, "orders") == 900
+    times = [NOW, NOW - 5 * MINUTE - 1, NOW - 1000 * MINUTE]
+    assert _newest(cluster, "orders", times) == [Punch(NOW, 900), Punch(NOW - 6 * MINUTE, 894), None]
+    assert cluster.read == 202 if partitioner == HASHED else cluster.read <= 12
+
+
+def test_a_table_that_is_too_large_to_be_read_is_not_taken_for_one_without_a_row(monkeypatch):
+    monkeypatch.setattr(cassandra_punch, "SCAN_SECONDS", 0)
+    with pytest.raises(Refusal, match="too large"):
+        _newest(Cluster(HASHED), "orders", [NOW])
+
+
+def _newest(cluster, keyspace: str, times: list) -> list:
+    return [newest_of(rows) for rows in cassandra_punch.rows(cluster, keyspace, times, 3)]

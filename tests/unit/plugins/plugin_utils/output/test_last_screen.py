@@ -1,0 +1,57 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What a run says last that ends without a verdict."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import last_screen as module
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.last_screen import last_words
+
+SERVES = [{"kind": "serving"}]
+
+
+def line(second, node, effect, came, step="stop", service="orders", **more):
+    time = f"2026-12-21T01:02:{second:02}.123+00:00"
+    return {"time": time, "service": service, "node": node, "effect": effect, "came": came, "step": step, **more}
+
+
+STOPPED = [line(1, "o-1", "stop", "begun"), line(2, "o-2", "stop", "begun"), line(9, "o-1", "stop", "changed")]
+
+
+@pytest.mark.parametrize(
+    ("then", "left"),
+    [
+        ([], "o-1, o-2"),
+        ([line(20, "o-1", "start", "begun", "restart_first")], "o-1, o-2"),
+        ([line(20, "o-1", "start", "changed", "reverse_configure")], "o-1, o-2"),
+        ([line(20, "o-1", "start", "changed", "restart_first", proofs=SERVES)], "o-2"),
+        ([line(20, "o-2", "start", "changed", "put_back")], "o-1"),
+    ],
+)
+def test_each_service_that_is_down_is_named_with_its_nodes_and_since_when(then, left):
+    said = last_words([*STOPPED, *then, line(3, "u-1", "record", "changed", "prepare", "users")], "repair.yml")
+    since = "02" if left == "o-2" else "01"
+    assert said[1] == f"orders: told to stop, and not seen to serve since 2026-12-21T01:02:{since}Z: {left}."
+    assert said[2:] == ["To go on, type:", "ansible-playbook atlasdb.timelock.repair"]
+
+
+def test_nothing_is_said_where_no_node_is_down():
+    up = [line(20, node, "start", "changed", "restart_others", proofs=SERVES) for node in ("o-1", "o-2")]
+    assert last_words([*STOPPED, *up], "migrate.yml") == last_words([], "migrate.yml") == []
+
+
+def test_an_outage_that_began_in_an_earlier_run_is_not_dated_by_this_one():
+    again = [line(1, "o-1", "stop", "begun"), line(2, "o-1", "stop", "unchanged")]
+    assert "since an earlier run: o-1" in last_words(again, "migrate.yml")[1]
+
+
+@pytest.mark.parametrize("folder", ["a file", "nothing"])
+def test_a_run_that_could_write_no_journal_says_how_to_see_what_is_down(monkeypatch, tmp_path, capsys, folder):
+    (tmp_path / "a file").touch()
+    monkeypatch.setattr(module, "_NOTE", bytearray(8192))
+    module.note(str(tmp_path / folder / "run.jsonl"), "migrate.yml")
+    module._say()
+    assert "atlasdb.timelock.status" in capsys.readouterr().out
