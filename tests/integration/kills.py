@@ -64,7 +64,7 @@ class Effect(NamedTuple):
 
 
 TITLE = "{{ timelock_title }}"
-EITHER = re.compile(r"\{\{ '(\w+)' if .* else '(\w+)' \}\}\.yml")
+EITHER = re.compile(r"\{\{ '([\w/]+)' if .* else '([\w/]+)' \}\}\.yml")
 
 
 @functools.cache
@@ -75,7 +75,7 @@ def _read(file: Path) -> list[dict]:
 
 def tasks_in(file: Path):
     """The tasks of a file, and of those that it brings in by their names, in their order."""
-    yield from _each(_read(file), file.parent)
+    yield from _each(_read(file), next(folder for folder in file.parents if folder.name == "tasks"))
 
 
 def _each(tasks: list[dict], folder: Path):
@@ -105,7 +105,7 @@ def tasks_of(step: str):
     own = (entry for entry in entries if entry.get("vars", {}).get("timelock_step") == step)
     files = (entry.get("ansible.builtin.import_tasks") or entry["ansible.builtin.include_tasks"] for entry in own)
     # That file gives a node back what the step prepare and its turn gave it, by the same tasks.
-    for file in dict.fromkeys(file for file in files if file != "former_list.yml"):
+    for file in dict.fromkeys(file for file in files if file != "steps/rolling/former_list.yml"):
         yield from tasks_in(folder / file)
 
 
@@ -151,7 +151,7 @@ def unlisted_effects() -> list[str]:
     """The tasks of the handover's roles that may change something, and are no effect that is known: but by a module of
     Ansible's own on the controller, or where nothing is changed.
     """
-    files = [file for role in ("timelock", "atlasdb") for file in sorted((ROLES / role / "tasks").glob("*.yml"))]
+    files = [file for role in ("timelock", "atlasdb") for file in sorted((ROLES / role / "tasks").rglob("*.yml"))]
     return [
         task["name"]
         for file in files

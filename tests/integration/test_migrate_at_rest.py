@@ -65,7 +65,7 @@ def test_a_run_that_starts_at_a_dangerous_task_does_nothing(services, task):
 def test_every_step_has_its_file():
     assert len(STEPS) == 9
     for step in STEPS:
-        assert (ROLES / f"timelock/tasks/{step}.yml").exists()
+        assert (ROLES / f"timelock/tasks/steps/{step}.yml").exists()
 
 
 def test_a_limit_lists_the_nodes_of_its_service_alone(services):

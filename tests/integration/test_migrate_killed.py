@@ -52,7 +52,7 @@ def test_every_task_that_has_an_effect_is_one_of_a_step_at_which_runs_are_killed
     assert not kills.RARE - {(effect.step, effect.task) for effect in known}
     assert marked("kills_at") == {task for _step, task in kills.RARE}
     # The release of a dead run's lock is one write, and no step of a run.
-    files = [file for file in kills.ROLES.glob("*/tasks/*.yml") if file.name != "release_lock.yml"]
+    files = [file for file in kills.ROLES.glob("*/tasks/**/*.yml") if file.name != "release_lock.yml"]
     everywhere = {effect for file in files for effect in kills.effects_in(file)}
     assert everywhere == {(effect.task, effect.module) for effect in known}
     assert kills.unlisted_effects() == []

@@ -13,7 +13,7 @@ import yaml
 
 ROOT = Path(__file__).parents[2]
 TASK_FILES = sorted(
-    path for folder in ("roles/*/tasks", "roles/*/handlers", "playbooks") for path in ROOT.glob(f"{folder}/*.yml")
+    path for folder in ("roles/*/tasks/**", "roles/*/handlers", "playbooks") for path in ROOT.glob(f"{folder}/*.yml")
 )
 PLUGINS = sorted((ROOT / "plugins").rglob("*.py"))
 OF_A_SHELL = ("shell", "raw", "script", "expect")

@@ -193,9 +193,12 @@ _OF_THE_COORDINATOR = (
 )  # fmt: skip
 
 
+_FILES = {NEW_LIST: "new_list", TURN_BACK: "rollback/automatic", RENAME_BACK: "rollback/rename_back"}
+
+
 def for_role(way: str) -> dict:
     """The task file of ``way`` as the one of its ``files``, its steps ``by_all`` nodes, and their ``titles``."""
     steps = steps_of(way)
     titles = {step: f"({number}/{len(steps)}) {STEPS[step].title}" for number, step in enumerate(steps, 1)}
     by_all = [step for step in steps if step not in _OF_THE_COORDINATOR]
-    return {"files": [way.replace(" ", "_")], "by_all": by_all, "titles": titles}
+    return {"files": [_FILES.get(way, way)], "by_all": by_all, "titles": titles}

@@ -61,7 +61,7 @@ def refuse_left_in_the_inventory(given: Mapping[str, str]) -> Refusal | None:
 def _is_asked_for(name: str) -> bool:
     """Whether a task or a plugin allows for the variable ``name`` to be missing."""
     in_task = re.compile(rf"\b{name}\b['\])]*\s*(is (not |un)?defined|\|\s*default)|get\('{name}'")
-    tasks = [*COLLECTION.glob("roles/*/*/*.yml"), *COLLECTION.glob("playbooks/*.yml")]
+    tasks = [*COLLECTION.glob("roles/*/*/**/*.yml"), *COLLECTION.glob("playbooks/*.yml")]
     return any(in_task.search(file.read_text("utf-8")) for file in tasks) or any(
         f'"{name}"' in file.read_text("utf-8") for file in COLLECTION.glob("plugins/**/*.py")
     )
@@ -71,7 +71,7 @@ def _is_asked_for(name: str) -> bool:
 def internal_names() -> set[str]:
     """The variables that the playbooks and roles set themselves, except options with defaults."""
     found = set().union(*map(read_yaml, COLLECTION.glob("roles/*/vars/main.yml")))
-    for pattern in ("roles/*/tasks/*.yml", "playbooks/*.yml"):
+    for pattern in ("roles/*/tasks/**/*.yml", "playbooks/*.yml"):
         for file in COLLECTION.glob(pattern):
             found |= set(_given(read_yaml(file)))
     return found.difference(*map(read_yaml, COLLECTION.glob("roles/*/defaults/main.yml")))

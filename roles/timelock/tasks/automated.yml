@@ -4,56 +4,56 @@
 ---
 # A migration in which the client of the first node invalidates the store (timelock_migration: automated).
 - name: Begin, unless too many services have failed before
-  ansible.builtin.import_tasks: gate.yml
+  ansible.builtin.import_tasks: steps/gate.yml
   vars: {timelock_way: automated}
 
 - name: (1/7) Prepare
-  ansible.builtin.include_tasks: prepare.yml
+  ansible.builtin.include_tasks: steps/prepare.yml
   vars: {timelock_step: prepare}
   when: timelock_goes_on
 
 - name: (2/7) Hold, stop, prove offline
-  ansible.builtin.include_tasks: stop.yml
+  ansible.builtin.include_tasks: steps/stop.yml
   vars: {timelock_step: stop}
   when: timelock_goes_on
 
 - name: (3/7) Read TS
-  ansible.builtin.import_tasks: read.yml
+  ansible.builtin.import_tasks: steps/read.yml
   vars: {timelock_step: read}
   when: timelock_goes_on
 
 - name: (4/7) Fast-forward TimeLock to TS
-  ansible.builtin.import_tasks: fast_forward.yml
+  ansible.builtin.import_tasks: steps/fast_forward.yml
   vars: {timelock_step: fast_forward}
   when: timelock_goes_on
 
 - name: Put back a service that has failed so far
-  ansible.builtin.include_tasks: put_back.yml
+  ansible.builtin.include_tasks: failure/put_back.yml
   vars: {timelock_step: put_back}
   when: timelock_awaits_put_back
 
 # The point of no return.
 - name: (5/7) Configure, restart one node, and see how it has migrated
-  ansible.builtin.include_tasks: own_migration.yml
+  ansible.builtin.include_tasks: steps/own_migration.yml
   vars: {timelock_step: own_migration}
   when: timelock_goes_on
 
 - name: (6/7) Configure and restart the other nodes
-  ansible.builtin.include_tasks: restart_others.yml
+  ansible.builtin.include_tasks: steps/restart_others.yml
   vars: {timelock_step: restart_others}
   when: timelock_goes_on
 
 - name: (7/7) Report
-  ansible.builtin.import_tasks: report.yml
+  ansible.builtin.import_tasks: steps/report.yml
   vars: {timelock_step: report}
   when: timelock_goes_on
 
 - name: After a failure, put the service back, roll it back, or leave it held
-  ansible.builtin.include_tasks: recover.yml
+  ansible.builtin.include_tasks: failure/roll_back.yml
   when: timelock_has_failed
 
 - name: See that the first wave stays up
-  ansible.builtin.include_tasks: first_wave.yml
+  ansible.builtin.include_tasks: steps/first_wave.yml
   when: timelock_opens_second_wave
 
 # Earlier releases offered this entry point for any procedure. It comes last, since skipped steps overwrite results.

@@ -3,13 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Look at the hosts of stores that do not tell who is connected
-  ansible.builtin.import_tasks: look_at_all_store_hosts.yml
+  ansible.builtin.import_tasks: plan/probe_all_store_hosts.yml
 
 - name: Plan, or end the run
   block:
     - name: Check how the playbook was called, and plan
       ansible.builtin.include_tasks:
-        file: "{{ 'no_plan' if timelock_hindrance else 'plan' }}.yml"
+        file: "{{ 'no_plan' if timelock_hindrance else 'plan/services' }}.yml"
         # Without a plan all hosts stop. Otherwise the others would fail later with a less useful message.
         apply: {any_errors_fatal: true}
       vars:
@@ -27,7 +27,7 @@
 
   always:
     - name: Clean up if there is no plan
-      ansible.builtin.import_tasks: clean_up.yml
+      ansible.builtin.import_tasks: ending/clean_up.yml
       vars:
         timelock_run_failed: true
       when: timelock_applied_plan is defined and (timelock_now is not defined or timelock_now is failed)

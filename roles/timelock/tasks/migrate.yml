@@ -5,66 +5,66 @@
 # A migration, in the order of AtlasDB's document. A service that fails a step skips the rest.
 # A step that is one task is imported: an include costs a process for each node, while the service is down.
 - name: Begin, unless too many services have failed before
-  ansible.builtin.import_tasks: gate.yml
+  ansible.builtin.import_tasks: steps/gate.yml
   vars: {timelock_way: migrate}
 
 - name: (1/9) Prepare
-  ansible.builtin.include_tasks: prepare.yml
+  ansible.builtin.include_tasks: steps/prepare.yml
   vars: {timelock_step: prepare}
   when: timelock_goes_on
 
 - name: (2/9) Hold, stop, prove offline
-  ansible.builtin.include_tasks: stop.yml
+  ansible.builtin.include_tasks: steps/stop.yml
   vars: {timelock_step: stop}
   when: timelock_goes_on
 
 - name: (3/9) Read TS
-  ansible.builtin.import_tasks: read.yml
+  ansible.builtin.import_tasks: steps/read.yml
   vars: {timelock_step: read}
   when: timelock_goes_on
 
 - name: (4/9) Fast-forward TimeLock to TS
-  ansible.builtin.import_tasks: fast_forward.yml
+  ansible.builtin.import_tasks: steps/fast_forward.yml
   vars: {timelock_step: fast_forward}
   when: timelock_goes_on
 
 # The point of no return: up to here the nodes can be put back as they were.
 - name: (5/9) Invalidate the old timestamp service
-  ansible.builtin.import_tasks: invalidate.yml
+  ansible.builtin.import_tasks: steps/invalidate.yml
   vars: {timelock_step: invalidate}
   when: timelock_goes_on
 
 - name: Put back a service that has failed so far
-  ansible.builtin.include_tasks: put_back.yml
+  ansible.builtin.include_tasks: failure/put_back.yml
   vars: {timelock_step: put_back}
   run_once: "{{ timelock_is_alone and not timelock_has_failed }}"
   when: [timelock_has_failed, timelock_awaits_put_back]
 
 - name: (6/9) Read back
-  ansible.builtin.import_tasks: read_back.yml
+  ansible.builtin.import_tasks: steps/read_back.yml
   vars: {timelock_step: read_back}
   when: timelock_goes_on
 
 - name: (7/9) Configure, and restart one node
-  ansible.builtin.import_tasks: restart_first.yml
+  ansible.builtin.import_tasks: steps/restart_first.yml
   vars: {timelock_step: restart_first}
   when: timelock_goes_on
 
 - name: (8/9) Configure and restart the other nodes
-  ansible.builtin.include_tasks: restart_others.yml
+  ansible.builtin.include_tasks: steps/restart_others.yml
   vars: {timelock_step: restart_others}
   when: timelock_goes_on
 
 - name: (9/9) Report
-  ansible.builtin.import_tasks: report.yml
+  ansible.builtin.import_tasks: steps/report.yml
   vars: {timelock_step: report}
   when: timelock_goes_on
 
 - name: After a failure, put the service back, roll it back, or leave it held
-  ansible.builtin.include_tasks: recover.yml
+  ansible.builtin.include_tasks: failure/roll_back.yml
   run_once: "{{ timelock_is_alone and not timelock_has_failed }}"
   when: timelock_has_failed
 
 - name: See that the first wave stays up
-  ansible.builtin.include_tasks: first_wave.yml
+  ansible.builtin.include_tasks: steps/first_wave.yml
   when: timelock_opens_second_wave

@@ -4,26 +4,26 @@
 ---
 # A change of the list of TimeLock's servers (server_list.yml), by a rolling restart.
 - name: Begin, unless too many services have failed before
-  ansible.builtin.import_tasks: gate.yml
+  ansible.builtin.import_tasks: steps/gate.yml
   vars: {timelock_way: new list}
 
 - name: (1/3) Prepare
-  ansible.builtin.include_tasks: prepare.yml
+  ansible.builtin.include_tasks: steps/prepare.yml
   vars: {timelock_step: prepare}
   when: timelock_goes_on
 
 - name: (2/3) Restart one node after the other
-  ansible.builtin.include_tasks: node_by_node.yml
+  ansible.builtin.include_tasks: steps/rolling/node_by_node.yml
   vars: {timelock_step: node_by_node}
   when: timelock_goes_on
 
 - name: (3/3) Report
-  ansible.builtin.import_tasks: list_report.yml
+  ansible.builtin.import_tasks: steps/rolling/list_report.yml
   vars: {timelock_step: list_report}
   when: timelock_goes_on
 
 - name: Give a node that served before, and does not with the new list, its former one
-  ansible.builtin.include_tasks: former_list.yml
+  ansible.builtin.include_tasks: steps/rolling/former_list.yml
   vars: {timelock_step: put_back}
   when:
     - timelock_awaits_put_back
@@ -31,10 +31,10 @@
     - timelock_known.plan.up[inventory_hostname]
 
 - name: After a failure, put the service back or leave it held
-  ansible.builtin.include_tasks: put_back.yml
+  ansible.builtin.include_tasks: failure/put_back.yml
   vars: {timelock_step: put_back}
   when: timelock_awaits_put_back
 
 - name: See that the first wave stays up
-  ansible.builtin.include_tasks: first_wave.yml
+  ansible.builtin.include_tasks: steps/first_wave.yml
   when: timelock_opens_second_wave

@@ -4,44 +4,44 @@
 ---
 # A rehearsal: a migration up to its point of no return, after which the nodes start as before.
 - name: Begin, unless too many services have failed before
-  ansible.builtin.import_tasks: gate.yml
+  ansible.builtin.import_tasks: steps/gate.yml
   vars: {timelock_way: rehearse}
 
 - name: (1/6) Prepare
-  ansible.builtin.include_tasks: prepare.yml
+  ansible.builtin.include_tasks: steps/prepare.yml
   vars: {timelock_step: prepare}
   when: timelock_goes_on
 
 - name: (2/6) Hold, stop, prove offline
-  ansible.builtin.include_tasks: stop.yml
+  ansible.builtin.include_tasks: steps/stop.yml
   vars: {timelock_step: stop}
   when: timelock_goes_on
 
 - name: (3/6) Read TS
-  ansible.builtin.import_tasks: read.yml
+  ansible.builtin.import_tasks: steps/read.yml
   vars: {timelock_step: read}
   when: timelock_goes_on
 
 - name: (4/6) Try to start the held nodes
-  ansible.builtin.include_tasks: try_hold.yml
+  ansible.builtin.include_tasks: steps/rehearsal/try_hold.yml
   vars: {timelock_step: try_hold}
   when: timelock_goes_on
 
 - name: (5/6) Start the nodes as before
-  ansible.builtin.include_tasks: start_as_before.yml
+  ansible.builtin.include_tasks: steps/rehearsal/start_as_before.yml
   vars: {timelock_step: start_as_before}
   when: timelock_goes_on
 
 - name: (6/6) Report
-  ansible.builtin.import_tasks: rehearsal_report.yml
+  ansible.builtin.import_tasks: steps/rehearsal/rehearsal_report.yml
   vars: {timelock_step: rehearsal_report}
   when: timelock_goes_on
 
 - name: After a failure, put the service back or leave it held
-  ansible.builtin.include_tasks: put_back.yml
+  ansible.builtin.include_tasks: failure/put_back.yml
   vars: {timelock_step: put_back}
   when: timelock_awaits_put_back
 
 - name: See that the first wave stays up
-  ansible.builtin.include_tasks: first_wave.yml
+  ansible.builtin.include_tasks: steps/first_wave.yml
   when: timelock_opens_second_wave

@@ -4,66 +4,66 @@
 ---
 # A rename: from one namespace of TimeLock to another, with the counter.
 - name: Begin, unless too many services have failed before
-  ansible.builtin.import_tasks: gate.yml
+  ansible.builtin.import_tasks: steps/gate.yml
   vars: {timelock_way: rename}
 
 - name: (1/8) Prepare
-  ansible.builtin.include_tasks: prepare.yml
+  ansible.builtin.include_tasks: steps/prepare.yml
   vars: {timelock_step: prepare}
   when: timelock_goes_on
 
 - name: (2/8) Hold, stop, prove offline
-  ansible.builtin.include_tasks: stop.yml
+  ansible.builtin.include_tasks: steps/stop.yml
   vars: {timelock_step: quiet_stop}
   when: timelock_goes_on
 
 - name: See that nobody else uses the store or TimeLock
-  ansible.builtin.include_tasks: quiet.yml
+  ansible.builtin.include_tasks: steps/prove_idle.yml
   vars: {timelock_step: quiet_stop}
   when: timelock_goes_on
 
 - name: (3/8) Take the last timestamp of the old namespace
-  ansible.builtin.import_tasks: rename_read.yml
+  ansible.builtin.import_tasks: steps/rename_read.yml
   vars: {timelock_step: rename_read}
   when: timelock_goes_on
 
 - name: (4/8) Fast-forward TimeLock to TS
-  ansible.builtin.import_tasks: fast_forward.yml
+  ansible.builtin.import_tasks: steps/fast_forward.yml
   vars: {timelock_step: fast_forward}
   when: timelock_goes_on
 
 - name: (5/8) Read back
-  ansible.builtin.include_tasks: rename_read_back.yml
+  ansible.builtin.include_tasks: steps/rename_read_back.yml
   vars: {timelock_step: rename_read_back}
   when: timelock_goes_on
 
 - name: Put back a service that has failed so far
-  ansible.builtin.include_tasks: put_back.yml
+  ansible.builtin.include_tasks: failure/put_back.yml
   vars: {timelock_step: put_back}
   when: timelock_awaits_put_back
 
 # From here on only a rename leads on, or back.
 - name: (6/8) Configure, and restart one node
-  ansible.builtin.import_tasks: restart_first.yml
+  ansible.builtin.import_tasks: steps/restart_first.yml
   vars: {timelock_step: restart_first}
   when: timelock_goes_on
 
 - name: (7/8) Configure and restart the other nodes
-  ansible.builtin.include_tasks: restart_others.yml
+  ansible.builtin.include_tasks: steps/restart_others.yml
   vars: {timelock_step: restart_others}
   when: timelock_goes_on
 
 - name: (8/8) Report
-  ansible.builtin.import_tasks: report.yml
+  ansible.builtin.import_tasks: steps/report.yml
   vars: {timelock_step: rename_report}
   when: timelock_goes_on
 
 - name: After a failure, put the service back, rename it back, or leave it held
-  ansible.builtin.include_tasks: recover.yml
+  ansible.builtin.include_tasks: failure/roll_back.yml
   when: timelock_has_failed
 
 - name: See that the first wave stays up
-  ansible.builtin.include_tasks: first_wave.yml
+  ansible.builtin.include_tasks: steps/first_wave.yml
   when: timelock_opens_second_wave
 
 # Earlier releases offered this entry point for any procedure. It comes last, since skipped steps overwrite results.

@@ -4,62 +4,62 @@
 ---
 # A rollback: from TimeLock to the embedded timestamps, with the counter.
 - name: Begin, unless too many services have failed before
-  ansible.builtin.import_tasks: gate.yml
+  ansible.builtin.import_tasks: steps/gate.yml
   vars: {timelock_way: reverse}
 
 - name: (1/7) Prepare
-  ansible.builtin.include_tasks: prepare.yml
+  ansible.builtin.include_tasks: steps/prepare.yml
   vars: {timelock_step: prepare}
   when: timelock_goes_on
 
 - name: (2/7) Hold, stop, prove offline
-  ansible.builtin.include_tasks: stop.yml
+  ansible.builtin.include_tasks: steps/stop.yml
   vars: {timelock_step: quiet_stop}
   when: timelock_goes_on
 
 - name: See that nobody else uses the store or TimeLock
-  ansible.builtin.include_tasks: quiet.yml
+  ansible.builtin.include_tasks: steps/prove_idle.yml
   vars: {timelock_step: quiet_stop}
   when: timelock_goes_on
 
 - name: Put back a service that has failed so far
-  ansible.builtin.include_tasks: put_back.yml
+  ansible.builtin.include_tasks: failure/put_back.yml
   vars: {timelock_step: put_back}
   when: timelock_awaits_put_back
 
 # From here on the service can only finish its rollback.
 - name: (3/7) Configure for embedded timestamps
-  ansible.builtin.include_tasks: reverse_configure.yml
+  ansible.builtin.include_tasks: rollback/configure.yml
   vars: {timelock_step: reverse_configure}
   when: timelock_goes_on
 
 - name: (4/7) Make the bound live, above TimeLock
-  ansible.builtin.include_tasks: reverse_restore.yml
+  ansible.builtin.include_tasks: rollback/restore.yml
   vars: {timelock_step: reverse_restore}
   when: timelock_goes_on
 
 - name: (5/7) Start the nodes
-  ansible.builtin.include_tasks: reverse_start_first.yml
+  ansible.builtin.include_tasks: rollback/start.yml
   vars: {timelock_step: reverse_start_first}
   when: timelock_goes_on
 
 - name: (6/7) See that all nodes serve
-  ansible.builtin.include_tasks: reverse_start_others.yml
+  ansible.builtin.include_tasks: rollback/all_serve.yml
   vars: {timelock_step: reverse_start_others}
   when: timelock_goes_on
 
 - name: (7/7) Open the store, and report
-  ansible.builtin.include_tasks: reverse_report.yml
+  ansible.builtin.include_tasks: rollback/open_and_report.yml
   vars: {timelock_step: reverse_report}
   when: timelock_goes_on
 
 - name: After a failure, put the service back or leave it held
-  ansible.builtin.include_tasks: put_back.yml
+  ansible.builtin.include_tasks: failure/put_back.yml
   vars: {timelock_step: put_back}
   when: timelock_awaits_put_back
 
 - name: See that the first wave stays up
-  ansible.builtin.include_tasks: first_wave.yml
+  ansible.builtin.include_tasks: steps/first_wave.yml
   when: timelock_opens_second_wave
 
 # Earlier releases offered this entry point for any procedure. It comes last, since skipped steps overwrite results.

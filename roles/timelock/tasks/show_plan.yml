@@ -26,6 +26,6 @@
     - timelock_applied_plan | default('') | length == 0
 
 - name: Refuse what must not be done
-  ansible.builtin.include_tasks: refuse_plan.yml
+  ansible.builtin.include_tasks: plan/refuse.yml
   run_once: true
   when: timelock_first_plan.refused

@@ -8,7 +8,7 @@
   run_once: true
 
 - name: Read nodes, stores and TimeLock
-  ansible.builtin.include_tasks: last_reading.yml
+  ansible.builtin.include_tasks: ending/last_reading.yml
   vars:
     timelock_direction: migrate
     timelock_rehearsing: false
@@ -24,12 +24,12 @@
   run_once: true
 
 - name: Write the report of the run, and say how every service ended
-  ansible.builtin.import_tasks: write_report.yml
+  ansible.builtin.import_tasks: ending/write_report.yml
   vars:
     timelock_lines: "{{ timelock_verdict.lines }}"
 
 - name: Clean up
-  ansible.builtin.import_tasks: clean_up.yml
+  ansible.builtin.import_tasks: ending/clean_up.yml
   vars:
     timelock_run_failed: "{{ timelock_verdict.not_migrated | length > 0 }}"
 

@@ -31,8 +31,8 @@ description:
 """
 
 PATIENCE_SECONDS = 300
-WAYS = ("migrate", "automated", "reverse", "turn_back", "rename", "rename_back", "new_list", "rehearse", "rolling")
-AROUND_A_STEP = tuple(f"{name}.yml" for name in (*WAYS, "handover", "failed", "recover"))
+WAYS = ("migrate", "automated", "reverse", "automatic", "rename", "rename_back", "new_list", "rehearse", "rolling")
+AROUND_A_STEP = tuple(f"{name}.yml" for name in (*WAYS, "handover", "note", "roll_back"))
 
 
 def moment_of(when, step, task):

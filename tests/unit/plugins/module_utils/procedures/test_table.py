@@ -80,13 +80,13 @@ def test_every_step_is_skipped_after_a_failure_and_notes_its_own_by_one_rescue(w
             imported = entry.get("ansible.builtin.import_tasks")
             (step,) = tasks(imported or entry["ansible.builtin.include_tasks"])
             assert entry["when"] == "timelock_goes_on"
-            assert [task["ansible.builtin.import_tasks"] for task in step["rescue"]] == ["failed.yml"]
+            assert [task["ansible.builtin.import_tasks"] for task in step["rescue"]] == ["failure/note.yml"]
             # Ansible prints the name of an include, and not that of an import.
             assert ("{{ timelock_title }}" in [task["name"] for task in step["block"]]) == bool(imported)
 
 
 def test_the_role_calls_every_task_of_the_table_and_no_other():
-    files = "".join(path.read_text(encoding="utf-8") for path in TASKS.glob("*.yml"))
+    files = "".join(path.read_text(encoding="utf-8") for path in TASKS.rglob("*.yml"))
     assert set(re.findall(r"handover_step:\n +step: (\w+)", files)) == set(steps.TASKS)
 
 
@@ -100,7 +100,7 @@ def test_the_page_on_safety_calls_the_steps_of_a_migration_as_a_run_does():
 
 def test_one_node_answers_for_all_only_that_an_include_is_not_needed():
     """Otherwise a hook, a fence or putting back would be done for the first node alone."""
-    outer = [task for path in TASKS.glob("*.yml") for task in tasks(path.name)]
+    outer = [task for path in TASKS.rglob("*.yml") for task in tasks(path)]
     every = [*outer, *(inner for task in outer for inner in task.get("block", []))]
     asking = [task for task in every if "timelock_is_alone" in str(task.get("run_once"))]
     assert len(asking) > 4

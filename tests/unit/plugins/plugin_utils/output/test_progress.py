@@ -172,7 +172,7 @@ def test_every_step_that_is_one_task_has_words_too():
 
 def test_the_limits_are_variables_of_the_roles():
     defaults = "".join((ROOT / f"roles/{role}/defaults/main.yml").read_text() for role in ("atlasdb", "timelock"))
-    files = [*(ROOT / "roles/timelock/tasks").glob("*.yml"), ROOT / "roles/timelock/vars/main.yml"]
+    files = [*(ROOT / "roles/timelock/tasks").rglob("*.yml"), ROOT / "roles/timelock/vars/main.yml"]
     given = "".join(file.read_text() for file in files)
     waits = (*progress.WAITS.values(), progress.QUIET, progress.MOVING)
     variables = {limit.split(".")[0] for _words, limits in waits for limit in limits if isinstance(limit, str)}

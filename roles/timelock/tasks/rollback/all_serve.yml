@@ -1,0 +1,20 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: See that all nodes serve
+  block:
+    - name: Refuse to call it done unless every node serves
+      atlasdb.timelock.handover_step:
+        step: reverse_start_others
+      delegate_to: "{{ timelock_delegate }}"
+      become: false
+      register: timelock_serving
+      when: timelock_is_coordinator
+
+    - name: See it again where the first one was proved to long ago
+      ansible.builtin.include_tasks: rollback/serve_again.yml
+      when: not timelock_of_coordinator.timelock_serving.young | default(true)
+  rescue:
+    - name: Note what went wrong
+      ansible.builtin.import_tasks: failure/note.yml

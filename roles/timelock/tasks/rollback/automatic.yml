@@ -1,0 +1,58 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# The rollback that a migration takes by itself, if no node has come to serve on TimeLock.
+- name: (1/8) Give up the start on TimeLock
+  ansible.builtin.include_tasks: rollback/give_up.yml
+  vars: {timelock_step: give_up}
+  when: timelock_goes_on
+
+- name: Forget the failed run's results
+  ansible.builtin.include_tasks: rollback/forget_results.yml
+  when: timelock_goes_on
+
+- name: (2/8) Prepare the rollback
+  ansible.builtin.include_tasks: steps/prepare.yml
+  vars: {timelock_step: prepare_back}
+  when: timelock_goes_on
+
+- name: (3/8) Hold, stop, prove offline
+  ansible.builtin.include_tasks: steps/stop.yml
+  vars: {timelock_step: quiet_stop}
+  when: timelock_goes_on
+
+- name: See that nobody else uses the store or TimeLock
+  ansible.builtin.include_tasks: steps/prove_idle.yml
+  vars: {timelock_step: quiet_stop}
+  when: timelock_goes_on
+
+- name: (4/8) Configure for embedded timestamps
+  ansible.builtin.include_tasks: rollback/configure.yml
+  vars: {timelock_step: reverse_configure}
+  when: timelock_goes_on
+
+- name: (5/8) Make the bound live, above TimeLock
+  ansible.builtin.include_tasks: rollback/restore.yml
+  vars: {timelock_step: reverse_restore}
+  when: timelock_goes_on
+
+- name: (6/8) Start the nodes
+  ansible.builtin.include_tasks: rollback/start.yml
+  vars: {timelock_step: reverse_start_first}
+  when: timelock_goes_on
+
+- name: (7/8) See that all nodes serve
+  ansible.builtin.include_tasks: rollback/all_serve.yml
+  vars: {timelock_step: reverse_start_others}
+  when: timelock_goes_on
+
+- name: (8/8) Open the store, and report
+  ansible.builtin.include_tasks: rollback/open_and_report.yml
+  vars: {timelock_step: reverse_report}
+  when: timelock_goes_on
+
+- name: Leave the service held if that has failed too
+  ansible.builtin.include_tasks: failure/put_back.yml
+  vars: {timelock_step: put_back}
+  when: timelock_awaits_put_back

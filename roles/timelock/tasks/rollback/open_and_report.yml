@@ -1,0 +1,24 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Open the store, and report
+  block:
+    - name: Open the store for a later migration, now that every node serves on it
+      atlasdb.timelock.handover_step:
+        step: reverse_open
+      delegate_to: "{{ timelock_delegate }}"
+      become: false
+      register: timelock_opened
+      when: timelock_is_coordinator
+
+    - name: Write down the end, and give the lock back
+      atlasdb.timelock.handover_step:
+        step: reverse_report
+      delegate_to: "{{ timelock_delegate }}"
+      become: false
+      register: timelock_released
+      when: timelock_is_coordinator
+  rescue:
+    - name: Note what went wrong
+      ansible.builtin.import_tasks: failure/note.yml

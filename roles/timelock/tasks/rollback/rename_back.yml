@@ -1,0 +1,58 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# The rename to the old namespace that a rename takes by itself, if no node has come to serve with the new one.
+- name: (1/8) Give up the start on TimeLock
+  ansible.builtin.include_tasks: rollback/give_up.yml
+  vars: {timelock_step: give_up}
+  when: timelock_goes_on
+
+- name: Forget the failed run's results
+  ansible.builtin.include_tasks: rollback/forget_results.yml
+  when: timelock_goes_on
+
+- name: (2/8) Prepare the rollback
+  ansible.builtin.include_tasks: steps/prepare.yml
+  vars: {timelock_step: prepare_back}
+  when: timelock_goes_on
+
+- name: (3/8) Hold, stop, prove offline
+  ansible.builtin.include_tasks: steps/stop.yml
+  vars: {timelock_step: quiet_stop}
+  when: timelock_goes_on
+
+- name: See that nobody else uses the store or TimeLock
+  ansible.builtin.include_tasks: steps/prove_idle.yml
+  vars: {timelock_step: quiet_stop}
+  when: timelock_goes_on
+
+- name: (4/8) Take the last timestamp of the old namespace
+  ansible.builtin.import_tasks: steps/rename_read.yml
+  vars: {timelock_step: rename_read}
+  when: timelock_goes_on
+
+- name: (5/8) Fast-forward TimeLock to TS
+  ansible.builtin.import_tasks: steps/fast_forward.yml
+  vars: {timelock_step: fast_forward}
+  when: timelock_goes_on
+
+- name: (6/8) Read back
+  ansible.builtin.include_tasks: steps/rename_read_back.yml
+  vars: {timelock_step: rename_read_back}
+  when: timelock_goes_on
+
+- name: (7/8) Configure, and restart one node
+  ansible.builtin.import_tasks: steps/restart_first.yml
+  vars: {timelock_step: restart_first}
+  when: timelock_goes_on
+
+- name: (8/8) Report
+  ansible.builtin.import_tasks: steps/report.yml
+  vars: {timelock_step: rename_report}
+  when: timelock_goes_on
+
+- name: Leave the service held if that has failed too
+  ansible.builtin.include_tasks: failure/put_back.yml
+  vars: {timelock_step: put_back}
+  when: timelock_awaits_put_back

@@ -1,0 +1,29 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# All nodes start together: none serves before they elect a leader, and any of them may fail to start.
+- name: Start the nodes
+  block:
+    - name: Start the node
+      ansible.builtin.import_role:
+        name: atlasdb.timelock.atlasdb
+        tasks_from: start.yml
+        rolespec_validate: false
+      vars:
+        atlasdb_timelock_block: "{{ timelock_client_block }}"
+        atlasdb_is_switched: "{{ not timelock_part.stops }}"
+        atlasdb_run: "{{ timelock_part.run }}"
+        atlasdb_reverse: true
+        atlasdb_handover: "{{ timelock_part.run }}"
+
+    - name: Wait until they take timestamps from the bound that they were given
+      atlasdb.timelock.handover_step:
+        step: reverse_start_first
+      delegate_to: "{{ timelock_delegate }}"
+      become: false
+      register: timelock_serving_first
+      when: timelock_is_coordinator
+  rescue:
+    - name: Note what went wrong
+      ansible.builtin.import_tasks: failure/note.yml

@@ -1,0 +1,26 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# The second wave does not begin before the first has been seen steady. Later waves are seen at the end of the run.
+- name: See that the nodes stay up
+  vars: {timelock_step: steady}
+  block:
+    - name: Wait until the nodes have served for long enough
+      atlasdb.timelock.handover_step:
+        step: watch
+      when: timelock_is_coordinator
+
+    - name: See whether the node serves
+      ansible.builtin.import_role:
+        name: atlasdb.timelock.atlasdb
+        tasks_from: see.yml
+        rolespec_validate: false
+
+    - name: Refuse to go on unless every node serves still
+      atlasdb.timelock.handover_step:
+        step: steady
+      when: timelock_is_coordinator
+  rescue:
+    - name: Note what went wrong
+      ansible.builtin.import_tasks: failure/note.yml

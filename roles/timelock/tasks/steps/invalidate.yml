@@ -1,0 +1,24 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Invalidate
+  block:
+    - name: Renew old proofs, or look at the hosts of the store
+      ansible.builtin.include_tasks: "{{ 'plan/probe_store_hosts' if timelock_are_young else 'steps/stop_again' }}.yml"
+      vars:
+        timelock_are_young: "{{ timelock_of_coordinator.timelock_forwarded.young | default(true) }}"
+        timelock_store_wait: "{{ timelock_known.session_wait }}"
+      run_once: "{{ timelock_is_alone and not (timelock_settings.view.kind == 'hosts' or not timelock_are_young) }}"
+      when: timelock_settings.view.kind == 'hosts' or not timelock_are_young
+
+    - name: "{{ timelock_title }}"
+      atlasdb.timelock.handover_step:
+        step: invalidate
+      delegate_to: "{{ timelock_delegate }}"
+      become: false
+      register: timelock_invalidated
+      when: timelock_is_coordinator
+  rescue:
+    - name: Note what went wrong
+      ansible.builtin.import_tasks: failure/note.yml

@@ -1,0 +1,21 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: See that nobody else uses the store or TimeLock
+  block:
+    - name: Refuse while somebody uses the store, or takes timestamps of TimeLock
+      atlasdb.timelock.handover_step:
+        step: quiet_stop
+      delegate_to: "{{ timelock_delegate }}"
+      become: false
+      register: timelock_quiet
+      when: timelock_is_coordinator
+
+    # The proofs are renewed while the service can still be put back. A configured node has no hold left to prove.
+    - name: Do it again where the first node has stopped long ago
+      ansible.builtin.include_tasks: steps/prove_idle_again.yml
+      when: not timelock_of_coordinator.timelock_quiet.young | default(true)
+  rescue:
+    - name: Note what went wrong
+      ansible.builtin.import_tasks: failure/note.yml

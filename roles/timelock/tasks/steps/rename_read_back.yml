@@ -1,0 +1,21 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Read back
+  block:
+    - name: Look at the hosts of the store
+      ansible.builtin.include_tasks: plan/probe_store_hosts.yml
+      vars: {timelock_store_wait: "{{ timelock_known.session_wait }}"}
+      when: timelock_settings.view.kind == 'hosts'
+
+    - name: Refuse to start anything unless the new namespace is above the old one, which nobody uses
+      atlasdb.timelock.handover_step:
+        step: rename_read_back
+      delegate_to: "{{ timelock_delegate }}"
+      become: false
+      register: timelock_after
+      when: timelock_is_coordinator
+  rescue:
+    - name: Note what went wrong
+      ansible.builtin.import_tasks: failure/note.yml

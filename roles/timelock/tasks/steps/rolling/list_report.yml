@@ -1,0 +1,16 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Report
+  block:
+    - name: "{{ timelock_title }}"
+      atlasdb.timelock.handover_step:
+        step: list_report
+      delegate_to: "{{ timelock_delegate }}"
+      become: false
+      register: timelock_released
+      when: timelock_is_coordinator
+  rescue:
+    - name: Note what went wrong
+      ansible.builtin.import_tasks: failure/note.yml

@@ -1,0 +1,20 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Restart one node after the other
+  block:
+    - name: Give one node after the other its turn
+      ansible.builtin.include_tasks: steps/rolling/turn.yml
+      loop: "{{ range(timelock_known.plan.turns | length) | list }}"
+      loop_control:
+        loop_var: timelock_turn
+
+    - name: See that every node serves
+      ansible.builtin.import_role:
+        name: atlasdb.timelock.atlasdb
+        tasks_from: see.yml
+        rolespec_validate: false
+  rescue:
+    - name: Note what went wrong
+      ansible.builtin.import_tasks: failure/note.yml

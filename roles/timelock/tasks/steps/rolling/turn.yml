@@ -1,0 +1,26 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Take the turn
+  vars:
+    timelock_nodes_in_turn: "{{ timelock_known.plan.turns[timelock_turn] }}"
+    # A coordinator that has failed gives no further turn.
+    timelock_turn_is_given: >-
+      {{ (timelock_of_coordinator.timelock_given_turn | default({})).turn | default(none) == timelock_turn }}
+  block:
+    - name: See that the others serve
+      ansible.builtin.import_tasks: steps/rolling/give_turn.yml
+
+    - name: Do what the service wants done before the node stops
+      ansible.builtin.include_tasks: steps/rolling/leave_service.yml
+      when: timelock_turn_is_given and inventory_hostname in timelock_nodes_in_turn
+
+    # Draining a node may take minutes.
+    - name: See that the others serve still
+      ansible.builtin.include_tasks: steps/rolling/give_turn.yml
+      when: timelock_turn_is_given and hostvars[timelock_nodes_in_turn[0]].timelock_had_a_hook | default(false)
+
+    - name: Restart the node
+      ansible.builtin.include_tasks: steps/rolling/restart_in_turn.yml
+      when: timelock_turn_is_given and inventory_hostname in timelock_nodes_in_turn

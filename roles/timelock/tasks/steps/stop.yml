@@ -1,0 +1,29 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Hold, stop, prove offline
+  block:
+    - name: Do what the service wants done before its nodes stop
+      ansible.builtin.include_tasks: steps/before_stop.yml
+      run_once: "{{ timelock_is_alone and not timelock_part.has_stop_hook }}"
+      when: [timelock_part.has_stop_hook, timelock_part.stops]
+
+    - name: Hold and stop the node
+      ansible.builtin.import_role:
+        name: atlasdb.timelock.atlasdb
+        tasks_from: stop.yml
+        rolespec_validate: false
+      vars:
+        atlasdb_run: "{{ timelock_part.run }}"
+        atlasdb_store: "{{ timelock_settings.view if timelock_settings.view.kind == 'nodes' else {} }}"
+      when: timelock_part.stops
+
+    # If the store lists its own sessions and there is no fence, connections are checked by the next task instead.
+    - name: Put up the fence, and look at the hosts of the store
+      ansible.builtin.include_tasks: steps/after_stop.yml
+      run_once: "{{ timelock_is_alone and not timelock_part.watches_store }}"
+      when: timelock_part.watches_store
+  rescue:
+    - name: Note what went wrong
+      ansible.builtin.import_tasks: failure/note.yml
