@@ -19,10 +19,10 @@ from statistics import median
 
 from bench.side_by_side import AS_A_USER, NODES_PYTHON
 from bench.table import Budget, budgets, machine, write_section
-from fleet import Fleet, Run, fleet, new_lab
 from lab.lab import Lab, services_named
 from lab.layout import DEFAULT_VERSION
 from lab.service import Service
+from support.fleet import Fleet, Run, fleet, new_lab
 
 TURN = "Hand over"
 VERDICT = "Evaluate how every service ended"

@@ -17,9 +17,9 @@ from statistics import median
 from typing import NamedTuple
 
 from bench.table import Budget, budgets, machine, write_section
-from fleet import Fleet, fleet, new_lab
 from lab.lab import Lab
 from lab.service import Node
+from support.fleet import Fleet, fleet, new_lab
 
 AS_A_USER = {"PYTHONPATH": ""}
 NODES_PYTHON = {"ansible_python_interpreter": sys.executable}

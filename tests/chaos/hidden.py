@@ -29,9 +29,9 @@ from chaos.batches import (
 )  # fmt: skip
 from chaos.faults import OfAService
 from chaos.schedules import OF_POSTGRES, Strike
-from fleet import STEPS, fleet
 from lab.lab import Lab
 from lab.layout import POSTGRES
+from support.fleet import STEPS, fleet
 
 KINDS = {
     "client_on_a_copy": STEPS[: STEPS.index("read_back") + 1],

@@ -19,9 +19,9 @@ from psycopg import sql
 from lab.postgres import Postgres
 from tools.checks.parts import PARTS
 
-# What the tests share lies beside them, and pytest imports a file without its folder.
+# What the tests share lies in support/, and pytest imports a file without its folder.
 sys.path.insert(0, str(Path(__file__).parent))
-pytest.register_assert_rewrite("fleet", "store_contract")
+pytest.register_assert_rewrite("support.fleet", "support.store_contract")
 
 LONGEST_FIRST = (
     "test_migrate_window",

@@ -19,28 +19,28 @@ from checks.parts import PARTS
 INTEGRATION = "tests/integration"
 
 STORE = (
-    "test_checker.py",
-    "test_kvs_modules.py",
-    "test_postgres_store.py",
-    "test_bound_effects.py",
-    "test_cassandra_in_memory.py",
-    "test_hold_trial.py",
-    "test_steps.py",
-    "test_guards.py::test_each_guard_is_in_the_code_and_names_a_test_that_make_test_runs",
-    "test_fence.py::test_a_login_is_shut_out_its_sessions_are_ended_and_a_second_time_nothing_changes",
-    "test_fence.py::test_a_run_that_has_lost_its_lock_shuts_nobody_out_and_lets_nobody_in",
-    "test_fence.py::test_nobody_is_let_in_again_to_a_store_that_is_invalidated",
-    "test_node_modules.py::test_a_newer_run_takes_a_held_node_over",
-    "test_node_modules.py::test_the_new_configuration_needs_the_handover_of_this_very_run",
-    "test_node_modules.py"
+    "of_the_lab/test_checker.py",
+    "postgres/test_kvs_modules.py",
+    "postgres/test_postgres_store.py",
+    "postgres/test_bound_effects.py",
+    "cassandra_store/test_cassandra_in_memory.py",
+    "nodes/test_hold_trial.py",
+    "procedures/test_steps.py",
+    "of_the_tests/test_guards.py::test_each_guard_is_in_the_code_and_names_a_test_that_make_test_runs",
+    "other_clients/test_fence.py::test_a_login_is_shut_out_its_sessions_are_ended_and_a_second_time_nothing_changes",
+    "other_clients/test_fence.py::test_a_run_that_has_lost_its_lock_shuts_nobody_out_and_lets_nobody_in",
+    "other_clients/test_fence.py::test_nobody_is_let_in_again_to_a_store_that_is_invalidated",
+    "nodes/test_node_modules.py::test_a_newer_run_takes_a_held_node_over",
+    "nodes/test_node_modules.py::test_the_new_configuration_needs_the_handover_of_this_very_run",
+    "nodes/test_node_modules.py"
     "::test_a_module_that_is_stopped_keeps_its_successor_out_and_one_that_waited_obeys_the_newer_run",
-    "test_postgres_connection.py::test_several_connections_at_once_are_all_made_without_the_environment",
-    "test_postgres_search_path.py::test_every_effect_is_on_the_table_of_the_service_whatever_the_login_itself_finds",
-    "test_postgres_search_path.py::test_where_nobody_can_tell_the_table_both_are_named_with_their_bounds",
-    "test_postgres_search_path.py::test_a_table_that_came_in_the_place_of_the_one_that_was_read_is_not_touched",
-    "test_postgres_search_path.py::test_no_effect_of_a_run_is_on_another_table_than_the_one_on_its_record",
+    "postgres/test_postgres_connection.py::test_several_connections_at_once_are_all_made_without_the_environment",
+    "postgres/test_postgres_search_path.py::test_every_effect_is_on_the_table_of_the_service_whatever_the_login_itself_finds",
+    "postgres/test_postgres_search_path.py::test_where_nobody_can_tell_the_table_both_are_named_with_their_bounds",
+    "postgres/test_postgres_search_path.py::test_a_table_that_came_in_the_place_of_the_one_that_was_read_is_not_touched",
+    "postgres/test_postgres_search_path.py::test_no_effect_of_a_run_is_on_another_table_than_the_one_on_its_record",
 )
-STORIES = ("test_stories.py",)
+STORIES = ("procedures/test_stories.py",)
 CONTROLS = "test_checker_catches_wrong_migrations"
 """What `make test` takes of the integration tests, of the last one those on PostgreSQL: the others are left to
 `make test-all`.
@@ -73,7 +73,7 @@ def stories(log: Log) -> None:
 
 def controls(log: Log) -> None:
     """Migrations that are done wrong on purpose, which the checker must name."""
-    _pytest(log, "controls", [f"{INTEGRATION}/{CONTROLS}.py"], 1, "-k", "postgres")
+    _pytest(log, "controls", [f"{INTEGRATION}/of_the_lab/{CONTROLS}.py"], 1, "-k", "postgres")
 
 
 def integration(log: Log) -> None:

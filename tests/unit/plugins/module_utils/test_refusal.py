@@ -16,7 +16,7 @@ LISTS = "test_refusals_leave_the_world_alone.py"
 """Names codes, and makes no mistake."""
 REAL = [
     path.read_text(encoding="utf-8")
-    for path in (Path(__file__).parents[3] / "integration").glob("*.py")
+    for path in (Path(__file__).parents[3] / "integration").rglob("*.py")
     if path.name != LISTS
 ]
 """The tests against real parts."""

@@ -1,0 +1,237 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The store on Cassandra, without a server: the rows are in memory, and each write can be lost or overtaken at will.
+
+test_cassandra_store.py wants the same contract of a real server, which takes too long to start for `make test`.
+"""
+
+from __future__ import annotations
+
+import copy
+import re
+import threading
+from collections.abc import Callable
+from types import SimpleNamespace
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import login as cassandra_login
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import record as cassandra_record
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import store as cassandra
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import trial as cassandra_trial
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.connection import Unsettled
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import (
+    BACKUP,
+    INVALID,
+    LIVE,
+    MANUAL,
+    encode,
+)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import FateUnknown
+
+from support.store_contract import Contract, V, W, take
+from support.stores import opened, refused
+
+__all__ = ["opened"]
+
+UPDATE = re.compile(r"SET value=0x(?P<new>\w*) .*column1=0x(?P<column>\w+) .*IF value=0x(?P<old>\w*);")
+INSERT = re.compile(r"VALUES \(\w+, 0x(?P<column>\w+), -1, 0x(?P<new>\w*)\) IF NOT EXISTS")
+ONE = Guard("one", 1)
+
+
+class Memory:
+    """A keyspace, and every connection to it. ``sending`` stands between a conditional write and the rows.
+
+    Only a read at SERIAL completes the cells that are ``half_made``.
+    """
+
+    user = "dba"
+
+    def __init__(self):
+        login = {"username": "orders", "password": "old"}
+        self.kvs = {"type": "cassandra", "keyspace": "orders", "service_login": login}
+        self.cells, self.half_made, self.record = {LIVE: encode(V)}, {}, None
+        self.rights, self.may_log_in, self.remembers = {"SELECT", "MODIFY"}, True, False
+        self.sending: Callable[[Callable[[], bool]], bool] = lambda write: write()
+        self._lock = threading.RLock()
+
+    def everything(self) -> tuple:
+        return copy.deepcopy((self.cells, self.record, self.rights, self.may_log_in))
+
+    def close(self) -> None:
+        pass
+
+    def look(self, statement: str, _parameters: tuple = (), serial: bool = False, **_level) -> list:
+        with self._lock:
+            if "system_schema.tables" in statement:
+                return [{"id": "one", "table_name": "_timestamp"}]
+            if "system_auth.roles" in statement:
+                return [{"can_login": self.may_log_in, "is_superuser": False, "member_of": None}]
+            if "system_auth.role_permissions" in statement:
+                return [{"resource": "data/orders", "permissions": self.rights}]
+            if "atlasdb_timelock" in statement:
+                return [dict(zip(("epoch", "holder", "document"), self.record, strict=True))] if self.record else []
+            while serial and self.half_made:
+                self.cells.update([self.half_made.popitem()])
+            return [{"column1": one, "column2": -1, "value": self.cells[one], "ttl(value)": None} for one in self.cells]
+
+    def compare_and_set(self, statement: str, parameters: tuple = ()) -> bool:
+        with self._lock:
+            return self.sending(lambda: self._write_record(parameters) if parameters else self._write_cells(statement))
+
+    def _write_record(self, parameters: tuple) -> bool:
+        old, new = (None, parameters[1:]) if len(parameters) == 4 else (parameters[4:], parameters[:3])
+        applies = self.record == old
+        self.record = new if applies else self.record
+        return applies
+
+    def _write_cells(self, statement: str) -> bool:
+        found = [match.groupdict() for pattern in (UPDATE, INSERT) for match in pattern.finditer(statement)]
+        changes = [{name: bytes.fromhex(value) for name, value in one.items()} for one in found]
+        applies = all(self.cells.get(one["column"]) == one.get("old") for one in changes)
+        self.cells.update({one["column"]: one["new"] for one in changes if applies})
+        return applies
+
+    def define(self, statement: str) -> None:
+        verb, right = statement.split()[:2]
+        if verb == "ALTER":
+            self.may_log_in = statement.endswith("true")
+        else:
+            (self.rights.add if verb == "GRANT" else self.rights.discard)(right)
+
+    def as_the_service(self, _kvs: dict, **_more) -> SimpleNamespace:
+        def look(_statement: str, **_where) -> None:
+            if not (self.rights or self.remembers):
+                raise Refusal("kvs-denied", "No permission.")
+
+        if not self.may_log_in:
+            raise Refusal("kvs-denied", "No login.")
+        return SimpleNamespace(look=look, close=self.close, hosts=lambda: [SimpleNamespace(address="c1")])
+
+    def next_write(self, fate: Callable[[Callable[[], bool]], bool]) -> None:
+        def once(write: Callable[[], bool]) -> bool:
+            self.sending = lambda write: write()
+            return fate(write)
+
+        self.sending = once
+
+
+@pytest.fixture
+def place(monkeypatch):
+    memory = Memory()
+    monkeypatch.setattr(cassandra, "CassandraConnection", lambda _kvs: memory)
+    monkeypatch.setattr(cassandra_trial, "CassandraConnection", memory.as_the_service)
+    for module in (cassandra, cassandra_record):
+        monkeypatch.setattr(module, "_PAUSE_SECONDS", 0)
+    monkeypatch.setattr(cassandra_login, "PAUSE_SECONDS", 0)
+    return memory
+
+
+class TestInMemory(Contract):
+    pass
+
+
+def lost(_write: Callable[[], bool]) -> bool:
+    raise Unsettled("kvs-unreachable", "No answer.")
+
+
+def unanswered(write: Callable[[], bool]) -> bool:
+    write()
+    return lost(write)
+
+
+def test_a_change_that_somebody_has_half_made_is_ended_before_the_bound_is_read(place, opened):
+    place.half_made[LIVE] = encode(W)
+    assert opened(place.kvs).read().bound == W
+
+
+def test_an_invalidation_that_finds_another_bound_than_was_read_does_nothing(place, opened):
+    place.next_write(lambda write: place.cells.update({LIVE: encode(W)}) or write())
+    refusal = refused(opened(place.kvs).invalidate, V, None)
+    assert refusal.code == "bound-moved" and not isinstance(refusal, FateUnknown)
+    assert place.cells == {LIVE: encode(W)}
+
+
+@pytest.mark.parametrize("fate", [lost, unanswered])
+def test_a_write_without_an_answer_is_read_back_and_sent_again_if_it_was_not_made(place, opened, fate):
+    store = opened(place.kvs)
+    place.next_write(fate)
+    assert take(store, "one").epoch == 1
+    place.next_write(fate)
+    assert store.invalidate(V, ONE).changed
+    assert place.cells == {LIVE: INVALID, BACKUP: encode(V)}
+
+
+def test_a_write_that_may_still_be_made_is_never_said_to_have_failed(place, opened, monkeypatch):
+    monkeypatch.setattr(cassandra, "time", SimpleNamespace(monotonic=iter(range(0, 99, 20)).__next__, sleep=int))
+    place.sending = lost
+    assert isinstance(refused(opened(place.kvs).invalidate, V, None), FateUnknown)
+
+
+@pytest.mark.parametrize("where", ["look", "compare_and_set"])
+def test_an_error_after_a_batch_without_an_answer_leaves_its_fate_unknown(place, opened, monkeypatch, where):
+    def denied(*_arguments, **_options):
+        raise Refusal("kvs-denied", "No permission.")
+
+    store = opened(place.kvs)
+    place.next_write(lambda write: monkeypatch.setattr(place, where, denied) or lost(write))
+    assert isinstance(refused(store.invalidate, V, None), FateUnknown)
+
+
+def test_of_two_runs_that_have_read_the_same_record_only_the_first_takes_the_lock(place, opened):
+    store = opened(place.kvs)
+    place.next_write(lambda write: take(store, "quick") and write())
+    assert refused(take, store, "slow").code == "operator-locked"
+    place.next_write(lambda write: take(store, "next", "quick") and write())
+    assert refused(store.note, Guard("quick", 1), {"x": 1}, False).code == "operator-lock-lost"
+
+
+def test_a_guarded_bound_is_invalidated_by_nobody_until_it_is_opened(place, opened):
+    store = opened(place.kvs)
+    store.invalidate(V, None)
+    assert refused(store.open_up, None).code == "bound-moved"
+    assert store.restore(W, None, guarded=True).after.guarded
+    assert refused(store.invalidate, W, None).code == "bound-ambiguous"
+    assert store.open_up(None).after.state == "active"
+
+
+def test_a_backup_in_the_wrong_place_is_brought_to_its_place_if_it_is_the_one_that_was_read(place, opened):
+    place.cells = {LIVE: INVALID}
+    assert refused(opened(place.kvs).repair, V, None).code == "bound-unreadable"
+    place.cells = {LIVE: INVALID, MANUAL: encode(V)}
+    assert refused(opened(place.kvs).repair, W, None).code == "bound-moved"
+    assert opened(place.kvs).repair(V, None).changed and place.cells[BACKUP] == encode(V)
+
+
+@pytest.fixture
+def logins(place, opened):
+    take(opened(place.kvs), "one")
+    return cassandra_login.CassandraLogins(place.kvs, place, cassandra_record.CassandraRecord(place, "orders"))
+
+
+def test_a_fence_takes_the_rights_and_then_the_login_and_only_its_run_gives_back_what_it_took(place, logins):
+    logins.shut_out("orders", ONE)
+    assert (place.rights, place.may_log_in) == (set(), False)
+    assert refused(logins.let_in, "orders", Guard("two", 1)).code == "operator-lock-lost"
+    assert (place.rights, place.may_log_in) == (set(), False)
+    logins.let_in("orders", ONE)
+    assert (place.rights, place.may_log_in) == ({"SELECT", "MODIFY"}, True)
+
+
+@pytest.mark.usefixtures("logins")
+def test_nobody_is_let_in_again_while_the_store_is_invalidated(place, opened, monkeypatch):
+    monkeypatch.setattr(cassandra_login, "missing_power", lambda *_login, **_held: [])
+    store = opened(place.kvs)
+    assert store.put_login("orders", False, ONE).before and not place.may_log_in
+    store.invalidate(V, ONE)
+    assert refused(store.put_login, "orders", True, ONE).code == "bound-moved"
+    store.restore(W, ONE, guarded=True)
+    assert not place.may_log_in and store.put_login("orders", True, ONE).after
+
+
+def test_a_fence_is_open_while_a_node_remembers_the_rights(place, logins, monkeypatch):
+    monkeypatch.setattr(cassandra_trial, "FORGET_SECONDS", -1)
+    place.remembers = True
+    assert refused(logins.shut_out, "orders", ONE).code == "fence-open"

@@ -1,0 +1,208 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A node that does not come to serve on TimeLock: the service comes back, and a corrected inventory is enough."""
+
+from __future__ import annotations
+
+import itertools
+import json
+import shutil
+import socket
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import table as steps
+
+from lab import by_hand
+from support import failed_starts
+from support.fleet import ACTIVE, EACH_STORE, INVALIDATED, POSTGRES, fleet, lab, wait_for
+from support.kills import kill_past, usual_effects
+
+__all__ = ["lab"]
+
+AT_ONCE, HANGS, SECOND = "at once", "hangs", "second node"
+QUICK = {"timelock_quiet_seconds": 1}
+HANG_SECONDS = 20
+
+
+def _lines_of(run, service) -> list[str]:
+    return [line.removeprefix(f"{service.name}: ") for line in run.verdict if line.startswith(f"{service.name}: ")]
+
+
+@pytest.mark.parametrize("store", EACH_STORE)
+def test_in_one_wave_each_failed_start_ends_with_its_service_up_and_the_next_run_migrates_all(lab, tmp_path, store):
+    # Only the rollback itself differs between the stores.
+    faults = (AT_ONCE, HANGS, SECOND) if store == POSTGRES else (AT_ONCE,)
+    cases = list(itertools.product(("manual", "automated"), faults))
+    with fleet(lab, tmp_path, *[2] * len(cases), managers=("sls", "command"), stores=(store,), rate=2) as services:
+        files = {node: node.config_path.read_bytes() for node in services.nodes}
+
+        def write(**for_hanging):
+            def change(everything):
+                everything["vars"].update(QUICK, timelock_waves=[len(cases)])
+                for service, (migration, fault) in zip(services.services, cases, strict=True):
+                    own = everything["children"]["atlasdb_services"]["children"][service.name]
+                    own["vars"]["timelock_migration"] = migration
+                    own["hosts"][service.nodes[0].name].update(for_hanging if fault == HANGS else {})
+                    # Cassandra's other clients are known by their addresses; a node that is down has only this one.
+                    for node in service.settings.nodes:
+                        own["hosts"][node.name].update({"ansible_host": node.address} if node.address else {})
+
+            services.write(change)
+
+        write(atlasdb_start_timeout=HANG_SECONDS)
+        for service, (_migration, fault) in zip(services.services, cases, strict=True):
+            (failed_starts.hang if fault == HANGS else failed_starts.fail)(service.nodes[fault == SECOND])
+
+        run = services.play("migrate.yml")
+
+        assert not run.ok
+        for service, (_migration, fault) in zip(services.services, cases, strict=True):
+            first, cause, left = _lines_of(run, service)
+            assert (failed_starts.CAUSE in cause) == (fault != HANGS), run.tail
+            if fault == SECOND:
+                assert first.startswith("failed, and is up on 1 of 2 nodes"), run.tail
+                assert [node.mode() for node in service.nodes] == ["timelock", None]
+                assert services.store(service)[0] == INVALIDATED
+            else:
+                assert first.startswith("failed, and is up,") and "serves as before" in left, run.tail
+                assert [(node.mode(), node.health()) for node in service.nodes] == [("leader", None)] * 2
+                assert all(node.config_path.read_bytes() == files[node] for node in service.nodes)
+                assert services.store(service)[0] == ACTIVE
+        services.assert_clean()
+
+        write()
+        for node in services.nodes:
+            failed_starts.mend(node)
+        services.migrate()
+        services.assert_migrated()
+
+
+def test_the_run_says_first_that_the_service_is_up_and_its_report_has_the_outage(lab, tmp_path):
+    with fleet(lab, tmp_path, 1, rate=2) as services:
+        (service,), (node,) = services.services, services.nodes
+        hooks, done = tmp_path / "hook.yml", tmp_path / "done"
+        hooks.write_text(f"- ansible.builtin.shell: echo ran >> {done}\n")
+        services.set(**QUICK, atlasdb_before_stop_tasks=str(hooks), atlasdb_after_start_tasks=str(hooks))
+        failed_starts.fail(node)
+
+        run = services.play("migrate.yml")
+
+        first, *_more = run.said("Fail the hosts of every service that is not migrated")
+        assert not run.ok and first.startswith(f"{service.name} is up. It is not migrated"), run.tail
+        assert done.read_text().split() == ["ran", "ran"]
+        services.assert_as_before()
+        report, page = services.report()
+        end = report["services"][service.name]["end"]
+        assert (end["outcome"], end["turned_back"], end["serving"]) == ("failed", True, [node.name])
+        assert end["failure"]["step"] == "restart_first" and end["outage_seconds"] and end["down_since"] is None
+        assert "the service serves as before" in page and "Serves on TimeLock" not in page
+        assert failed_starts.advice(services) == ["migrate.yml"]
+
+
+@pytest.mark.long("faults")
+def test_without_the_way_back_a_corrected_inventory_gives_the_switched_node_the_right_file(lab, tmp_path):
+    with fleet(lab, tmp_path, 2, managers=("command",), rate=2) as services, socket.socket() as silent:
+        silent.bind(("127.0.0.1", 0))
+        dead, right = f"http://127.0.0.1:{silent.getsockname()[1]}", list(lab.settings.timelock_urls)
+        wrong_store = shutil.copy(lab.layout.trust_store, tmp_path / f"wrong-{lab.layout.trust_store.name}")
+        (service,), (first, _second) = services.services, services.nodes
+        files = {node: (node.config_path.read_bytes(), node.runtime_path.read_bytes()) for node in services.nodes}
+        failed_starts.fail(first, "wrong-")
+        services.set(timelock_reverse_on_failure=False, timelock_server_urls=[*right, dead])
+        wrong = {"timelock_client_ssl": {"trustStorePath": str(wrong_store)}}
+
+        run = services.play("migrate.yml", "-e", json.dumps(wrong))
+
+        assert not run.ok and _lines_of(run, service)[0].startswith("failed, and is down"), run.tail
+        assert services.store(service)[0] == INVALIDATED and set(services.modes().values()) == {None}
+
+        services.set(**QUICK)
+        assert failed_starts.follow_advice(services) == "migrate.yml"
+        services.assert_migrated()
+        assert not any(text in first.runtime_path.read_text() for text in ("wrong-", dead))
+        assert services.migrate().changed == {}
+
+        back = services.play("reverse.yml")
+        assert back.ok, back.tail
+        assert {node: (node.config_path.read_bytes(), node.runtime_path.read_bytes()) for node in files} == files
+        services.assert_as_before()
+
+
+@pytest.mark.long("faults")
+def test_a_way_back_that_fails_too_says_both_causes_and_its_advice_brings_the_service_up(lab, tmp_path):
+    with fleet(lab, tmp_path, 1, rate=2) as services:
+        (service,), (node,) = services.services, services.nodes
+        services.set(**QUICK)
+        failed_starts.fail(node)
+
+        with services.paused("begin-reverse_restore") as run:
+            by_hand.fresh_timestamp(lab, service.name)
+
+        first, cause, left = _lines_of(run, service)
+        assert first.startswith("failed, and is down") and failed_starts.CAUSE in cause, run.tail
+        assert "the rollback has failed too" in left and "timelock-not-quiet" in left
+        assert run.last_screen[-1].endswith(f"reverse.yml --limit {node.name}")
+        assert failed_starts.follow_advice(services) == "reverse.yml"
+        services.assert_as_before()
+
+
+@pytest.mark.long("faults")
+def test_the_way_back_finds_an_idle_client_of_timelock_while_the_nodes_can_still_go_on_there(lab, tmp_path):
+    with fleet(lab, tmp_path, 1, rate=2) as services:
+        (service,) = services.services
+        services.set(timelock_quiet_seconds=15)
+        services.migrate()
+        moment = "before-quiet_stop-Refuse-while-somebody-uses-the-store-or-takes-timestamps-of-TimeLock"
+
+        def asked() -> int:
+            targets = [call["target"] for call in lab.timelock.requests()]
+            return targets.count(f"/{service.name}/timestamp/fresh-timestamp")
+
+        with services.paused(moment, playbook="reverse.yml") as run:
+            before = asked()
+            run.go_on(moment)
+            wait_for(lambda: asked() >= before + 2, "the two quick looks at the namespace")
+            by_hand.fresh_timestamp(lab, service.name)
+
+        assert "timelock-not-quiet" in run.codes and "failed, and is up" in run.verdict[0], run.tail
+        services.assert_migrated()
+
+
+@pytest.mark.long("kills")
+def test_a_run_that_is_killed_on_its_own_way_back_is_ended_by_what_status_names(lab, tmp_path):
+    """Past each effect until the rollback is on record. From then on its steps are those of reverse.yml, which ends
+    it: so past the one after which there is no return, and past the last.
+    """
+    *earlier, intent, _staging = usual_effects(["give_up", "prepare_back"])
+    *_others, last = usual_effects(steps.steps_of(steps.TURN_BACK))
+    (live,) = usual_effects(["reverse_restore"])
+    with fleet(lab, tmp_path, 1, rate=2) as services:
+        services.set(**QUICK, timelock_migration="automated")
+        failed_starts.fail(services.nodes[0])
+        for effect in earlier:
+            kill_past(services, "migrate.yml", effect, after=("node-unhealthy",))
+        for effect in (intent, live):
+            kill_past(services, "migrate.yml", effect, after=("node-unhealthy",))
+            assert failed_starts.follow_advice(services) == "reverse.yml"
+            services.assert_as_before()
+        kill_past(services, "migrate.yml", last, after=("node-unhealthy",))
+        services.assert_as_before()
+
+
+@pytest.mark.long("faults")
+def test_nodes_that_start_together_roll_back_only_if_none_serves(lab, tmp_path):
+    with fleet(lab, tmp_path, 2, 2, 2, rate=2) as services:
+        none, one, both = services.services
+        services.set(**QUICK, timelock_start_together=True, timelock_waves=[3])
+        for node in (*none.nodes, one.nodes[0]):
+            failed_starts.fail(node)
+
+        run = services.play("migrate.yml")
+
+        modes = [[node.mode() for node in service.nodes] for service in (none, one, both)]
+        assert modes == [["leader"] * 2, [None, "timelock"], ["timelock"] * 2], run.tail
+        assert [services.store(service)[0] for service in (none, one, both)] == [ACTIVE, INVALIDATED, INVALIDATED]
+        assert "restart_others" not in run.begun()
+        services.assert_clean()

@@ -1,0 +1,121 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Calls of a node survive a reset connection and a lost answer, unless the user has said otherwise."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+from collections import Counter
+
+import pytest
+import yaml
+
+from lab import playbooks
+from support.fleet import fleet, lab
+
+__all__ = ["lab"]
+
+AWAY = """\
+#!/bin/sh
+# ssh to a host that stays away
+echo "$@" >> '{folder}/calls'
+exit 255
+"""
+FAILING = """\
+#!/bin/sh
+# ssh to a host that is this one. The first attempts of each call fail.
+for COMMAND; do :; done
+MODULE=$(mktemp -p '{folder}')
+cat > "$MODULE"
+ATTEMPTS='{folder}'/$(sha256sum < "$MODULE" | cut -c 1-16).attempts
+echo >> "$ATTEMPTS"
+case "$* $(wc -l < "$ATTEMPTS")" in
+    *late*' 1') /bin/sh -c "$COMMAND" < "$MODULE" > /dev/null 2>&1 ;;
+    *early*' 1') ;;
+    *early*' 2') /bin/sh -c "$COMMAND" < "$MODULE" > /dev/null 2>&1 & ;;
+    *) exec /bin/sh -c "$COMMAND" < "$MODULE" ;;
+esac
+echo 'Connection reset by peer' >&2
+exit 255
+"""
+LOOK = {"path": "/install.yml", "service_name": "orders", "service": {"manager": "sls", "unit": "/orders"}}
+
+
+def _behind(script, folder):
+    ssh = folder / "ssh"
+    ssh.write_text(script.format(folder=folder))
+    ssh.chmod(0o755)
+    return {"ansible_connection": "ssh", "ansible_ssh_executable": str(ssh)}
+
+
+def _calls(folder, hosts, tasks, **settings):
+    """The arguments of each call of ssh, for ``tasks`` on ``hosts`` that stay away."""
+    common = {**_behind(AWAY, folder), "ansible_python_interpreter": "python3", "ansible_pipelining": True}
+    (folder / "hosts.yml").write_text(yaml.safe_dump({"all": {"hosts": hosts, "vars": common}}))
+    play = {"hosts": "all", "gather_facts": False, "ignore_unreachable": True, "tasks": tasks}
+    (folder / "play.yml").write_text(yaml.safe_dump([play]))
+    command = playbooks.command(folder / "hosts.yml", str(folder / "play.yml"))
+    subprocess.run(command, env=playbooks.environment(**settings), stdin=subprocess.DEVNULL, check=True)
+    return (folder / "calls").read_text().splitlines()
+
+
+def _attempts(calls):
+    return Counter(
+        word.removesuffix(".invalid") for call in calls for word in call.split() if word.endswith(".invalid")
+    )
+
+
+def test_a_host_that_stays_away_is_tried_four_times_or_as_its_variables_say(tmp_path):
+    hosts = {
+        "plain.invalid": {},
+        "never.invalid": {"ansible_ssh_retries": 0, "ansible_ssh_common_args": "-o ServerAliveInterval=99"},
+        "once.invalid": {"ansible_ssh_retries": "{{ 1 }}"},
+        "password.invalid": {"ansible_password": "perhaps wrong"},
+    }
+    calls = _calls(tmp_path, hosts, [{"atlasdb.timelock.node_info": LOOK}])
+    assert _attempts(calls) == {"plain": 4, "never": 1, "once": 2, "password": 1}
+    assert all("ServerAliveInterval=10" in call for call in calls)
+    (own,) = [call for call in calls if "never.invalid" in call]
+    assert own.index("ServerAliveInterval=99") < own.index("ServerAliveInterval=10")
+
+
+@pytest.mark.long("faults")
+def test_each_delegate_has_its_own_setting_and_a_users_task_is_not_repeated(tmp_path):
+    hosts = {"node.invalid": {"ansible_ssh_retries": 0}, "store.invalid": {}, "hook.invalid": {}}
+    look = {"atlasdb.timelock.kvs_sockets_info": {}, "delegate_to": "{{ item }}.invalid", "loop": ["store", "node"]}
+    hook = {"ansible.builtin.ping": {}, "delegate_to": "hook.invalid"}
+    calls = _calls(tmp_path, hosts, [{"block": [look, hook], "when": "inventory_hostname == 'node.invalid'"}])
+    assert _attempts(calls) == {"store": 4, "node": 1, "hook": 1}
+
+
+@pytest.mark.parametrize("variable", ["ANSIBLE_SSH_RETRIES", "ANSIBLE_CONFIG"])
+def test_no_retries_in_the_environment_or_in_ansible_cfg_are_obeyed(tmp_path, variable):
+    (tmp_path / "ansible.cfg").write_text("[ssh_connection]\nretries = 0\n")
+    setting = {variable: str(tmp_path / "ansible.cfg") if variable == "ANSIBLE_CONFIG" else "0"}
+    calls = _calls(tmp_path, {"node.invalid": {}}, [{"atlasdb.timelock.node_offline": LOOK}], **setting)
+    assert _attempts(calls) == {"node": 1}
+
+
+@pytest.mark.parametrize("playbook", ["migrate.yml", pytest.param("rehearse.yml", marks=pytest.mark.long("faults"))])
+def test_a_run_ends_well_although_every_call_is_reset_or_loses_its_answer(lab, tmp_path, playbook):
+    """One node loses each answer when the module has ended, the other while it works."""
+    with fleet(lab, tmp_path / "fleet", 2, rate=3) as services:
+        (service,) = services.services
+
+        def change(everything):
+            group = everything["children"]["atlasdb_services"]["children"][service.name]
+            for host, when in zip(group["hosts"].values(), ("late", "early"), strict=True):
+                host.update(_behind(FAILING, tmp_path), ansible_ssh_common_args=f"-o SetEnv=LOST={when}")
+
+        services.write(change)
+        run = services.play(playbook)
+        assert run.ok, run.tail
+        attempts = Counter(len(file.read_text()) for file in tmp_path.glob("*.attempts"))
+        assert attempts.keys() == {2, 3} and min(attempts.values()) >= 5
+        (services.assert_migrated if playbook == "migrate.yml" else services.assert_as_before)()
+        (journal,) = services.reports.glob("*.jsonl")
+        lines = [json.loads(line) for line in journal.read_text().splitlines()]
+        of_nodes = [line for line in lines if line.get("effect") in ("configure", "stop", "start")]
+        assert {line["came"] for line in of_nodes} == {"begun", "changed"}, of_nodes

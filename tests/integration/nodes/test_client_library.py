@@ -1,0 +1,178 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Stores and certificates are judged as the client's own library judges them.
+
+STORE_SEED and STORE_DRAWS choose other mutations, and more of them.
+"""
+
+from __future__ import annotations
+
+import collections
+import os
+import random
+import subprocess
+from urllib.parse import urlsplit
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.as_service import Place
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.client_ssl import (
+    FAILS,
+    MAY_FAIL,
+    UNCHECKED,
+    read_stores,
+)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.client import TimeLock
+
+from support import store_samples
+from support.client_library import client_library
+from support.store_samples import AUTHORITY, CURVE, LEAF, certify, edits_of, mutated
+from support.tls_parts import serve
+
+__all__ = ["serve"]
+
+SEED, DRAWS = int(os.environ.get("STORE_SEED", "1")), int(os.environ.get("STORE_DRAWS", "800"))
+OF_ANOTHER_RELEASE = ("only clients from before 2020", "Java 17 opens no")
+"""What another release of the library or of Java loads, and is a warning on a node."""
+
+
+@pytest.fixture(scope="module")
+def library(tmp_path_factory):
+    with client_library(tmp_path_factory.mktemp("library")) as ask:
+        yield ask
+
+
+@pytest.fixture(scope="module")
+def samples(tmp_path_factory):
+    return store_samples.samples(tmp_path_factory.mktemp("samples"))
+
+
+@pytest.fixture
+def compare(library, tmp_path, monkeypatch):
+    """Gives each of some named samples to both, and counts the verdicts. A sample that they differ on is kept."""
+    monkeypatch.setenv("KEY_STORE_PASSWORD", "")  # which the reading sets
+    (tmp_path / "none.pem").touch()
+
+    def verdict(settings):
+        ours = read_stores({"trustStorePath": str(tmp_path / "none.pem"), **settings}, Place(None, None, None))
+        java = library(settings)
+        weights = {finding.weight for finding in ours.findings}
+        warned = [one for one in ours.findings if one.weight == MAY_FAIL]
+        if FAILS in weights or any(words in one.found for one in warned for words in OF_ANOTHER_RELEASE):
+            return "refused" if java.error else f"Java loads it: {ours.findings[0].found.replace(str(tmp_path), '')}"
+        if UNCHECKED in weights:
+            return UNCHECKED
+        if java.error:
+            return f"Java refuses it: {java.error[:200]}"
+        is_same = (set(ours.trust.certificates), len(ours.keys)) == (java.trusted, java.keys)
+        return "loaded" if is_same else f"Java finds {len(java.trusted)} certificates and {java.keys} keys"
+
+    def all_of(named):
+        counts, differences = collections.Counter(), []
+        for number, (name, sample) in enumerate(named):
+            said = verdict(sample.written(tmp_path))
+            counts[said] += 1
+            if said not in ("loaded", "refused", UNCHECKED):
+                (tmp_path / f"{number}-{sample.name}").write_bytes(sample.content)
+                differences.append(f"{tmp_path}/{number}-{sample.name} ({name}, {list(sample.settings)}): {said}")
+        print({said: counts[said] for said in ("loaded", "refused", UNCHECKED)})
+        assert not differences, "\n".join(differences)
+        assert min(counts["loaded"], counts["refused"]) > counts.total() / 10, counts
+        return counts
+
+    return all_of
+
+
+def test_stores_as_people_leave_them_are_loaded_or_refused_as_by_the_client(samples, compare):
+    counts = compare(
+        (f"sample {number}, {name}", sample._replace(content=edit(sample.content)))
+        for number, sample in enumerate(samples)
+        for name, edit in edits_of(sample).items()
+    )
+    assert counts[UNCHECKED] <= counts.total() / 200
+
+
+def test_mutated_stores_are_loaded_or_refused_as_by_the_client_and_few_are_not_checked(
+    samples, library, compare, tmp_path
+):
+    chance = random.Random(SEED)
+    sound = [(number, one) for number, one in enumerate(samples) if not library(one.written(tmp_path)).error]
+
+    def draw():
+        number, sample = chance.choice(sound)
+        name, edit = chance.choice(list(edits_of(sample).items())) if chance.random() < 0.2 else ("mutated", bytes)
+        return f"sample {number}, {name}", sample._replace(content=edit(mutated(sample.content, chance)))
+
+    counts = compare(draw() for _draw in range(DRAWS))
+    assert counts[UNCHECKED] <= counts.total() / 40
+
+
+@pytest.mark.parametrize("kind", ["PEM", "PUPPET"])
+@pytest.mark.parametrize("store", ["trustStore", "keyStore"])
+def test_a_folder_is_loaded_or_refused_as_by_the_client(samples, library, tmp_path, store, kind):
+    content = next(sample.content for sample in samples if sample.store == store)
+    layouts = (
+        "", "a.pem", "a.pem .hidden=words", "a.pem README=words", "a.pem old/a.pem", "a.pem b.pem=", "certs",
+        "certs/a.pem", "certs/a.pem private_keys/a.pem", "certs/b.pem private_keys/a.pem", "private_keys/a.key",
+        "certs/a.pem private_keys/a.pem private_keys/README=words",
+    )  # fmt: skip
+    for number, layout in enumerate(layouts):
+        folder = tmp_path / str(number)
+        folder.mkdir()
+        for name, is_other, other in (file.partition("=") for file in layout.split()):
+            (folder / name).parent.mkdir(exist_ok=True)
+            (folder / name).write_bytes(other.encode() if is_other else content)
+        settings = {"trustStorePath": samples[0].written(tmp_path)["trustStorePath"]}
+        settings |= {f"{store}Path": str(folder), f"{store}Type": kind}
+        weights = [finding.weight for finding in read_stores(settings, Place(None, None, None)).findings]
+        assert weights == ([FAILS] if library(settings).error else []), layout
+
+
+ROOT, OWN = {"key": CURVE, "more": AUTHORITY}, {"key": CURVE, "more": LEAF}
+VERSION_1 = "-x509v1" if b"-x509v1" in subprocess.run(["openssl", "req", "-help"], capture_output=True).stderr else ""
+EXPIRED = {"is_expired": True}
+CHAINS = {
+    "an authority without keyUsage": (True, [ROOT, OWN], 0),
+    "an intermediate alone is trusted": (True, [ROOT, ROOT, OWN], 1),
+    "the server's own is trusted": (True, [ROOT, OWN], 1),
+    "self-signed, and trusted": (True, [OWN], 0),
+    "self-signed, trusted and expired": (True, [OWN | EXPIRED], 0),
+    "an authority of version 1": (True, [ROOT | {"more": VERSION_1}, OWN], 0),
+    "basicConstraints that are not critical": (True, [ROOT | {"more": "-addext basicConstraints=CA:TRUE"}, OWN], 0),
+    "an expired authority": (True, [ROOT | EXPIRED, OWN], 0),
+    "an expired intermediate that is trusted": (True, [ROOT, ROOT | EXPIRED, OWN], 1),
+    "SHA-1": (True, [ROOT, OWN | {"more": f"{LEAF} -sha1"}], 0),
+    "RSA of 1024 bits": (True, [ROOT | {"key": "rsa:1024"}, OWN], 0),
+    "an authority that has signed itself with MD5": (True, [{"key": "rsa:1024", "more": f"{AUTHORITY} -md5"}, OWN], 0),
+    "a server that is an authority": (True, [ROOT, OWN | {"more": LEAF.replace("FALSE", "TRUE")}], 0),
+    "an expired server": (False, [ROOT, OWN | EXPIRED], 0),
+    "an expired intermediate": (False, [ROOT, ROOT | EXPIRED, OWN], 0),
+    "MD5": (False, [ROOT | {"key": "rsa:1024"}, OWN | {"more": f"{LEAF} -md5"}], 0),
+    "an authority with 512 bits": (False, [ROOT | {"key": "rsa:512"}, OWN], 0),
+    "an intermediate on a curve of 192 bits": (False, [ROOT, ROOT | {"key": CURVE.replace("256", "192")}, OWN], 0),
+    "an authority that says that it is none": (False, [OWN, OWN], 0),
+    "an intermediate that is no authority": (False, [ROOT, OWN, OWN], 0),
+    "only for clients": (False, [ROOT, OWN | {"more": f"{LEAF} -addext extendedKeyUsage=clientAuth"}], 0),
+    "another address": (False, [ROOT, OWN | {"more": LEAF.replace("127.0.0.1", "127.0.0.2")}], 0),
+}
+"""Whether Java accepts it; the chain from its root to the server; and which one of that is trusted."""
+
+
+@pytest.mark.parametrize("name", CHAINS)
+def test_the_controller_accepts_the_certificates_that_the_client_accepts(library, serve, tmp_path, name):
+    is_accepted, chain, trusted = CHAINS[name]
+    for number, one in enumerate(chain):
+        certify(tmp_path, str(number), by=str(number - 1) if number else "", **one)
+    shown, ca_path = tmp_path / "shown.pem", str(tmp_path / f"{trusted}.pem")
+    shown.write_bytes(b"".join((tmp_path / f"{number}.pem").read_bytes() for number in reversed(range(len(chain)))))
+    url = serve((shown, tmp_path / f"{len(chain) - 1}.key"))
+
+    error = library({"trustStorePath": ca_path, "host": "127.0.0.1", "port": urlsplit(url).port}).error
+    assert (error is None) == is_accepted, error
+    if is_accepted:
+        assert TimeLock([url], ca_path=ca_path).namespaces() == ["orders"]
+        return
+    with pytest.raises(Refusal) as refused:
+        TimeLock([url], deadline=2.0, ca_path=ca_path).namespaces()
+    assert refused.value.code == "timelock-tls"

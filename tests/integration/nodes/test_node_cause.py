@@ -1,0 +1,131 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Why a node does not serve: only what was logged since its start, and a remedy that fits. Real processes."""
+
+from __future__ import annotations
+
+import os
+import shlex
+import socket
+import subprocess
+import time
+
+import pytest
+
+from nodes.test_node_modules import done, make, problems_of, refused
+from nodes.test_node_start import before_start, held
+from support import mounts
+from support.node_parts.host import wait_for
+
+__all__ = ["make"]
+
+OLD = "ERROR of yesterday\nINFO also of yesterday\n"
+DAY = 86400
+
+
+def failing(host, script: str, log) -> dict:
+    start = {"start_command": shlex.join(["/bin/sh", "-c", f"cd {log.parent}; {script}; exit 3"]), "start_timeout": 1}
+    return refused(host.online("timelock", service=start, log_path=str(log.parent)), "node-unhealthy")
+
+
+def ended(host):
+    host.down()
+    assert wait_for(lambda: not host.info()["process"]["running"])
+    return host
+
+
+def test_a_node_that_dies_after_its_start_has_the_cause_from_its_log_without_older_lines_or_secrets(make, monkeypatch):
+    monkeypatch.setenv("ORDERS_LICENCE", "of-the-environment")
+    host = held(make("sls", "dbPassword: of-the-file\n"))
+    monkeypatch.delenv("ORDERS_LICENCE")
+    log = host.folder / "var/log/startup.log"
+    log.write_text(OLD)
+    assert done(host.info())["cause"] is None, "it is held, and down"
+    done(host.online("timelock"))
+    assert done(host.info())["cause"] is None, "it serves"
+    assert ended(host).info()["cause"]["line"].startswith("it has no process")
+    with log.open("a") as file:
+        file.write(f"{'prefix ' * 30}ERROR no of-the-file, no of-the-environment {'x' * 300}\nINFO closing\n")
+    cause = done(host.info())["cause"]
+    assert cause["line"].startswith("ERROR no ********, no ********") and len(cause["line"]) <= 160
+    assert "INFO closing" in cause["evidence"] and "yesterday" not in str(cause) and "of-the-" not in str(cause)
+
+
+def test_of_a_node_that_no_run_has_started_only_recent_lines_are_told(make, tmp_path):
+    host, log = make(), tmp_path / "orders.log"
+    log.write_text(OLD)
+    os.utime(log, (time.time() - DAY,) * 2)
+    assert "yesterday" not in str(done(host.info(log_path=str(log)))["cause"])
+    then, now = (time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(time.time() - ago)) for ago in (DAY, 0))
+    log.write_text(f"[{then}] ERROR of yesterday\nCaused by: yesterday\n[{now}] out of memory\n")
+    cause = done(host.info(log_path=str(log)))["cause"]
+    assert cause["line"].endswith("out of memory") and "yesterday" not in cause["evidence"]
+
+
+@pytest.mark.parametrize(
+    "script",
+    ["touch o.log", "truncate -s 25 o.log", "cp o.log o.log.1; : >o.log", "tail -n 1 o.log >new; mv new o.log"],
+    ids=["touched", "cut", "rotated", "trimmed"],
+)
+def test_a_failed_start_quotes_no_older_line_whatever_became_of_the_log(make, script):
+    host = held(make())
+    log = host.folder / "var/log/o.log"
+    log.write_text(OLD)
+    result = failing(host, script, log)
+    assert result["found"].startswith("orders does not serve after its start: it has no process: exit status 3. ")
+    assert "Nothing new is in" in result["found"] and "yester" not in result["found"]
+    assert "Nothing new is in" in done(host.info(log_path=str(log.parent)))["cause"]["evidence"]
+
+
+def test_a_start_that_writes_its_log_anew_with_the_lines_of_the_last_one_is_quoted(make):
+    host = held(make())
+    log = host.folder / "var/log/o.log"
+    log.write_text("FATAL no trust store\n")
+    result = failing(host, "(sleep 0.6; echo FATAL no trust store) >o.log", log)
+    assert "it has no process: exit status 3: FATAL no trust store. " in result["found"][:240]
+
+
+@pytest.mark.skipif(not mounts.MAY_MOUNT, reason="needs a mount")
+def test_a_full_disk_of_the_log_is_the_cause_and_not_what_the_log_had_before(make):
+    host = held(make("sls"))
+    folder = host.folder / "var/log"
+    (folder / "startup.log").write_text(OLD.rjust(4096))
+    before_start(host, "echo starting >>var/log/startup.log 2>/dev/null || exit 1")
+    unmount = mounts.disk_of_its_own(folder)
+    try:
+        mounts.filled(folder)
+        result, cause = refused(host.online("timelock"), "node-unhealthy"), done(host.info())["cause"]
+    finally:
+        unmount()
+    assert "it has no process: the disk of " in result["found"] and f"{folder} is full" in result["found"]
+    assert cause["line"].startswith("the disk of ") and result["do"] == "Free space on that disk."
+    assert "yesterday" not in result["found"] + cause["evidence"]
+
+
+@pytest.mark.parametrize("name", ["var/conf/install.yml", "var/conf"])
+def test_an_immutable_file_or_folder_is_refused_by_the_plan_with_chattr(make, name):
+    host = make().up()
+    assert problems_of(host) == []
+    if subprocess.run(["sh", "-c", 'chattr +i "$0"', host.folder / name], capture_output=True, check=False).returncode:
+        pytest.skip("this host allows no immutable files")
+    try:
+        writable, late = done(host.info())["files"]["install"]["writable"], host.offline()
+    finally:
+        subprocess.run(["chattr", "-i", host.folder / name], check=True)
+    assert not writable["ok"] and f"chattr -i {host.folder / name}." in writable["do"]
+    assert "chattr -i" in refused(late, "config-not-writable")["do"]
+
+
+def test_a_command_that_cannot_be_run_and_a_port_that_is_taken_have_their_own_remedies(make):
+    host = make().up()
+    assert "stop command" in refused(host.offline(service={"stop_command": "/no/stop"}), "node-still-running")["do"]
+    held(host)
+    start = {"start_command": "/bin/sh -c no-such-java", "start_timeout": 1}
+    result = refused(host.online("timelock", service=start), "node-unhealthy")
+    assert "it has no process: exit status 127: " in result["found"] and "start command" in result["do"]
+    start["start_command"] = shlex.join(["/bin/sh", "-c", f"echo $$ >{host.pid_file}; exec sleep 30"])
+    with socket.create_server(("127.0.0.1", host.port)):
+        result = refused(host.online("timelock", service={**start, "health_url": ""}), "node-unhealthy")
+    assert "Another process has that port" in result["do"]

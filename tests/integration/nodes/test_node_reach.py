@@ -1,0 +1,311 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a node finds on its way to TimeLock, with real handshakes and with stores that Java's keytool has made."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import socket
+import ssl
+import tempfile
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.as_service import Place
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls import reach
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.client_ssl import (
+    FAILS,
+    MAY_FAIL,
+    UNCHECKED,
+    Finding,
+)
+from cryptography import x509
+from cryptography.hazmat.primitives.asymmetric import rsa
+
+from lab.node import tls
+from lab.node.failures import ConfigurationRefused
+from lab.node.service_http import Server
+from support.store_samples import ANY_FILE, OPEN, TEXT, openssl
+from support.tls_parts import DAY, STORE_PASSWORD, Authority, key_store, keytool, serve, trust_store, type_keytool_line
+
+__all__ = ["serve"]
+
+
+@pytest.fixture(scope="module")
+def made(tmp_path_factory):
+    """An authority, a server and a client of it, and its certificate as a trust store in PEM."""
+    folder = tmp_path_factory.mktemp("stores")
+    authority = Authority(folder, "authority")
+    return SimpleNamespace(
+        folder=folder, authority=authority, other=Authority(folder, "other"), server=authority.issue("server"),
+        client=authority.issue("client", key=rsa.generate_private_key(65537, 2048)),
+        pem={"trustStorePath": authority.path},
+    )  # fmt: skip
+
+
+@pytest.fixture(scope="module")
+def java(made):
+    """The folder, with stores of keytool in it. Those of keys have two, of which TimeLock trusts ``ours``."""
+    folder, password = made.folder, ("-srcstorepass", STORE_PASSWORD, "-deststorepass", STORE_PASSWORD)
+    trust_store(folder / "trust.jks", made.authority.path, "-storetype", "JKS")
+    trust_store(folder / "default.jks", made.authority.path)
+    trust_store(folder / "open.p12", made.authority.path, *OPEN)
+    key_store(folder / "ours.p12", made.client, "ours")
+    key_store(folder / "keys.p12", made.other.issue("stranger"), "strange")
+    keytool("-importkeystore", "-srckeystore", folder / "ours.p12", "-destkeystore", folder / "keys.p12", *password)
+    into = ("-destkeystore", folder / "keys.jks", "-deststoretype", "JKS")
+    keytool("-importkeystore", "-srckeystore", folder / "keys.p12", *into, *password)
+    return folder
+
+
+def found(settings, *urls, place=None, connect=True):
+    """All findings, those of the stores first."""
+    told = reach.reach(place or Place(None, None, None), list(urls), settings, connect)
+    assert STORE_PASSWORD not in repr(told) and "PRIVATE KEY" not in repr(told)
+    return [Finding(**one) for one in (*told["findings"], *told["servers"].values()) if one]
+
+
+def only(weight, words, findings):
+    assert [one.weight for one in findings] == [weight] and words in findings[0].found, findings
+    return findings[0]
+
+
+def test_a_server_that_the_trust_store_vouches_for_is_reached(made, serve):
+    assert found(made.pem, serve(made.server), serve(made.server, newest=ssl.TLSVersion.TLSv1_2)) == []
+
+
+def test_a_closed_port_and_a_name_that_does_not_resolve_are_sure_failures(made, monkeypatch):
+    def unknown(*_arguments):
+        raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
+
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        for scheme in ("http", "https"):
+            url = f"{scheme}://127.0.0.1:{closed.getsockname()[1]}"
+            assert only(FAILS, "refused", found(made.pem, url)).code == "timelock-unreachable"
+    monkeypatch.setattr(socket, "getaddrinfo", unknown)
+    only(FAILS, "does not resolve", found(made.pem, "https://tl-1.invalid:8421"))
+
+
+def test_servers_that_do_not_answer_are_waited_for_together_and_may_be_merely_slow(made, monkeypatch):
+    monkeypatch.setattr(reach, "CONNECT_SECONDS", 3600)
+    monkeypatch.setattr(reach, "_SERVER_SECONDS", 2)
+    with socket.create_server(("127.0.0.1", 0)) as one, socket.create_server(("127.0.0.1", 0)) as two:
+        findings = found(made.pem, *(f"https://127.0.0.1:{mute.getsockname()[1]}" for mute in (one, two)))
+        assert [finding.weight for finding in findings] == [MAY_FAIL] * 2
+        for mute in (one, two):
+            mute.setblocking(False)
+            mute.accept()[0].close()
+
+
+def test_a_trust_store_without_the_authority_is_a_sure_failure_even_if_the_host_trusts_it(made, serve, monkeypatch):
+    monkeypatch.setenv("SSL_CERT_FILE", made.authority.path)
+    finding = only(FAILS, "lacks the authority", found({"trustStorePath": made.other.path}, serve(made.server)))
+    assert finding.code == "timelock-tls" and made.other.path in finding.do
+
+
+def test_a_certificate_of_a_public_authority_needs_no_entry_and_is_not_checked(made, serve):
+    policy = x509.CertificatePolicies([x509.PolicyInformation(x509.ObjectIdentifier("2.23.140.1.2.1"), None)])
+    url = serve(made.authority.issue("public", more=[policy]))
+    only(UNCHECKED, "public authority", found({"trustStorePath": made.other.path}, url))
+
+
+def test_a_servers_own_certificate_may_stand_for_its_authority_even_after_its_end(made, serve):
+    expired = made.authority.issue("expired", lifetime=-DAY)
+    url = serve(expired)
+    assert found({"trustStorePath": expired[0]}, url) == []
+    only(FAILS, "has expired", found(made.pem, url))
+
+
+def test_a_certificate_must_name_the_server(made, serve):
+    url = serve(made.authority.issue("elsewhere", alternatives=[x509.DNSName("tl-1.example.com")]))
+    only(FAILS, "is for tl-1.example.com", found(made.pem, url))
+    only(MAY_FAIL, "only in CN", found(made.pem, serve(made.authority.issue("127.0.0.1", alternatives=[]))))
+    wild = serve(made.authority.issue("wild", alternatives=[x509.DNSName("Local*")]))
+    assert found(made.pem, wild.replace("127.0.0.1", "localhost")) == []
+
+
+@pytest.mark.parametrize(
+    ("name", "kind"), [("trust.jks", ""), ("trust.jks", "PKCS12"), ("open.p12", ""), ("default.jks", "PKCS12")]
+)
+def test_a_store_of_java_gives_what_java_finds_in_it_without_a_password(made, java, serve, name, kind):
+    settings = {"trustStorePath": str(java / name)} | ({"trustStoreType": kind} if kind else {})
+    is_usable = name != "default.jks"
+    assert (bool(tls.trusted(settings)), found(settings, serve(made.server)) == []) == (is_usable, is_usable)
+
+
+def test_the_printed_line_mends_a_trust_store_that_keytool_makes_by_default(made, java, serve, tmp_path):
+    path, url = tmp_path / "it's $(mine).jks", serve(made.server)
+    shutil.copyfile(java / "default.jks", path)
+    settings = {"trustStorePath": str(path)}
+    finding = only(FAILS, "finds no certificate in it", found(settings, url))
+    assert found(settings, url.replace("https", "http")) == [], "it matters only at the handshake"
+    only(MAY_FAIL, "finds no certificate in it", found(settings, url, connect=False))
+    type_keytool_line(finding.do)
+    mended = {"trustStorePath": str(tmp_path / "it's $(mine)-plain.jks")}
+    assert mended["trustStorePath"] in finding.do and found(mended, url) == [] and tls.trusted(mended)
+
+
+def test_the_printed_line_adds_the_authority_to_a_store(made, java, serve, tmp_path):
+    settings = {"trustStorePath": shutil.copy(java / "trust.jks", tmp_path)}
+    url = serve(made.other.issue("of-the-other"))
+    finding = only(FAILS, "lacks the authority", found(settings, url))
+    type_keytool_line(finding.do.replace("AUTHORITY.pem", made.other.path))
+    assert found(settings, url) == []
+
+
+def test_a_store_that_the_client_cannot_load_is_a_sure_failure_even_with_http(made, java, tmp_path):
+    whole, pem = (java / "trust.jks").read_bytes(), Path(made.authority.path).read_bytes()
+    for name, content, words in (
+        ("pem.jks", pem, "neither JKS nor PKCS12"),
+        ("empty.jks", b"", "is empty"),
+        ("short.jks", whole[:100], "cut short"),
+        ("short.p12", (java / "open.p12").read_bytes()[:100], "cut short"),
+        ("jks.pem", whole, "reads it as PEM"),
+        ("words.pem", b"to do\n", "holds no certificate"),
+    ):
+        (tmp_path / name).write_bytes(content)
+        assert only(FAILS, words, found({"trustStorePath": str(tmp_path / name)})).code == "config-tls-missing"
+    only(FAILS, "is a folder", found({"trustStorePath": str(tmp_path)}))
+    with pytest.raises(ConfigurationRefused):
+        tls.trusted({"trustStorePath": str(tmp_path / "pem.jks")})
+
+
+@pytest.mark.parametrize(
+    ("store", "edit", "cause"),
+    [
+        ("keyStore", "CRLF", "has the line ends of Windows"),
+        ("keyStore", "the first certificate twice", "holds a certificate twice"),
+        ("keyStore", "indented", "has blanks in its private key"),
+        ("keyStore", "UTF-16", "is in UTF-16"),
+        ("trustStore", "a byte order mark", "begins with a byte order mark"),
+        ("trustStore", "joined", "joined without a line break"),
+        ("trustStore", "UTF-16", "is in UTF-16"),
+        ("trustStore", "indented", "is indented"),
+        ("trustStore", "blanks for line breaks", "no line break after a BEGIN line"),
+        ("trustStore", "escaped line breaks", "in place of its line breaks"),
+    ],
+)
+def test_pem_that_only_openssl_would_read_is_refused_with_what_was_done_to_it(made, tmp_path, store, edit, cause):
+    files = made.client if store == "keyStore" else (made.other.path, made.authority.path)
+    path, content = tmp_path / "store.pem", b"".join(Path(one).read_bytes() for one in files)
+    path.write_bytes(content)
+    assert found(made.pem | {f"{store}Path": str(path)}) == []
+    path.write_bytes((ANY_FILE | TEXT)[edit](content))
+    assert str(path) in only(FAILS, cause, found(made.pem | {f"{store}Path": str(path)})).found
+
+
+def test_an_authority_that_the_client_passes_over_is_not_said_to_be_missing(made, serve, tmp_path):
+    path = tmp_path / "trust.pem"
+    path.write_bytes(Path(made.other.path).read_bytes() + TEXT["indented"](Path(made.authority.path).read_bytes()))
+    only(FAILS, "where the client passes it over", found({"trustStorePath": str(path)}, serve(made.server)))
+
+
+def test_a_line_break_after_a_store_in_pkcs12_does_no_harm(made, java, serve, tmp_path):
+    for name in ("open.p12", "ours.p12"):
+        (tmp_path / name).write_bytes((java / name).read_bytes() + b"\n")
+    settings = {"trustStorePath": "open.p12", "keyStorePath": "ours.p12", "keyStorePassword": STORE_PASSWORD}
+    assert found(settings, serve(made.server, clients=made.authority), place=Place(None, None, str(tmp_path))) == []
+
+
+@pytest.mark.parametrize("options", ["", "-certpbe NONE"])
+def test_the_printed_line_mends_a_trust_store_that_openssl_has_exported(made, serve, tmp_path, options):
+    openssl(tmp_path, f"pkcs12 -export -nokeys -in {made.authority.path} -out t.p12 -passout pass:secret {options}")
+    url = serve(made.server)
+    finding = only(FAILS, "lack Java's trust attribute", found({"trustStorePath": str(tmp_path / "t.p12")}, url))
+    openssl(tmp_path, f"{finding.do.rpartition(': openssl ')[2]} -passin pass:secret")
+    assert f"to {tmp_path}/t.pem," in finding.do and found({"trustStorePath": str(tmp_path / "t.pem")}, url) == []
+
+
+def test_every_file_of_a_folder_counts_unless_it_is_hidden(made, serve, tmp_path):
+    certs, url = tmp_path / "certs", serve(made.server)
+    certs.mkdir()
+    shutil.copyfile(made.other.path, certs / "a")
+    (certs / "b").write_bytes(ssl.PEM_cert_to_DER_cert(Path(made.authority.path).read_text()))
+    (certs / ".notes").write_text("hidden")
+    folder = {"trustStorePath": str(certs), "trustStoreType": "PEM"}
+    assert found(folder, url) == found({"trustStorePath": str(tmp_path), "trustStoreType": "PUPPET"}, url) == []
+    (certs / "README").write_text("not hidden")
+    only(FAILS, "README holds no certificate", found(folder, url))
+
+
+def test_a_relative_path_is_the_services_own_and_a_placeholder_is_not_checked(made, serve, tmp_path):
+    settings, url = {"trustStorePath": "authority.pem"}, serve(made.server)
+    assert found(settings, url, place=Place(None, None, str(made.folder))) == []
+    only(FAILS, f"{tmp_path}/authority.pem does not exist", found(settings, place=Place(None, None, str(tmp_path))))
+    only(UNCHECKED, "in which folder", found(settings, url))
+    encrypted = made.pem | {"keyStorePath": "/key.jks", "keyStorePassword": "${enc:c2VjcmV0}"}
+    only(UNCHECKED, "its keyStorePassword", found(encrypted, serve(made.server, clients=made.authority)))
+
+
+@pytest.mark.parametrize("name", ["keys.jks", "keys.p12"])
+def test_a_key_store_is_opened_with_its_password_and_shows_the_key_that_the_server_takes(made, java, serve, name):
+    url = serve(made.server, clients=made.authority)
+    settings = made.pem | {"keyStorePath": str(java / name), "keyStorePassword": STORE_PASSWORD}
+    assert found(settings, url) == found(settings | {"keyStoreKeyAlias": "OURS"}, url) == []
+    only(FAILS, "rejects the certificate", found(settings | {"keyStoreKeyAlias": "strange"}, url))
+    only(FAILS, "has no key theirs", found(settings | {"keyStoreKeyAlias": "theirs"}, url))
+    only(FAILS, "is not the password", found(settings | {"keyStorePassword": f"{STORE_PASSWORD}!"}, url))
+
+
+def test_the_labs_nodes_open_a_key_store_with_its_password_too(made, java, serve, tmp_path):
+    jks = ("-destkeystore", tmp_path / "ours.jks", "-deststoretype", "JKS")
+    keytool("-importkeystore", "-srckeystore", java / "ours.p12", *jks, typed=f"{STORE_PASSWORD}\n" * 3)
+    url = serve(made.server, clients=made.authority)
+    for path in (java / "ours.p12", tmp_path / "ours.jks"):
+        settings = made.pem | {"keyStorePath": str(path), "keyStorePassword": STORE_PASSWORD}
+        assert Server(url, tls.context_of(settings)).ask("POST", "/", {}).status == 200
+        with pytest.raises(ConfigurationRefused):
+            tls.context_of(settings | {"keyStorePassword": "another"})
+
+
+def test_a_key_with_a_password_of_its_own_is_a_sure_failure(made, java, tmp_path):
+    path = shutil.copy(java / "keys.jks", tmp_path)
+    keytool("-keypasswd", "-alias", "ours", "-keystore", path, "-storepass", STORE_PASSWORD, "-new", "another")
+    settings = made.pem | {"keyStorePath": path, "keyStorePassword": STORE_PASSWORD}
+    only(FAILS, "the key ours", found(settings))
+    assert found(settings | {"keyStoreKeyAlias": "strange"}) == []
+
+
+def test_the_key_store_of_java_8_is_opened_and_without_openssl_only_its_password_is_checked(
+    made, java, serve, tmp_path, monkeypatch
+):
+    path, url = tmp_path / "old.p12", serve(made.server, clients=made.authority)
+    old = ("-J-Dkeystore.pkcs12.legacy", "-importkeystore", "-srckeystore", java / "ours.p12", "-destkeystore", path)
+    keytool(*old, "-srcstorepass", STORE_PASSWORD, "-deststorepass", STORE_PASSWORD)
+    settings = made.pem | {"keyStorePath": str(path), "keyStorePassword": STORE_PASSWORD}
+    assert found(settings, url) == []
+    monkeypatch.setenv("PATH", str(tmp_path))
+    only(UNCHECKED, "no openssl", found(settings, url))
+    only(FAILS, "is not the password", found(settings | {"keyStorePassword": "another"}, url))
+
+
+def test_a_server_that_wants_a_client_certificate_gets_one_in_pem_or_is_a_sure_failure(made, serve, tmp_path):
+    url, both = serve(made.server, clients=made.authority), tmp_path / "both.pem"
+    only(FAILS, "wants a client certificate", found(made.pem, url))
+    both.write_bytes(b"".join(Path(path).read_bytes() for path in made.client))
+    settings = made.pem | {"keyStorePath": str(both)}
+    assert found(settings, url) == []
+    only(MAY_FAIL, "has a keyStorePassword", found(settings | {"keyStorePassword": STORE_PASSWORD}, url))
+    only(FAILS, "no plain private key", found(made.pem | {"keyStorePath": made.client[0]}, url))
+    for folder, source in zip(("certs", "private_keys"), made.client, strict=True):
+        (tmp_path / folder).mkdir()
+        shutil.copyfile(source, tmp_path / folder / "node.pem")
+    puppet = {"keyStorePath": str(tmp_path), "keyStoreType": "PUPPET", "keyStoreKeyAlias": "node"}
+    assert found(made.pem | puppet, url) == []
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root runs what others do")
+def test_the_stores_are_read_with_the_rights_of_the_service(made, java, serve):
+    url, user = serve(made.server, clients=made.authority), {"uid": 12345, "gid": 12345, "groups": []}
+    with tempfile.TemporaryDirectory() as folder:
+        os.chmod(folder, 0o755)
+        for source in (made.authority.path, java / "ours.p12"):
+            os.chmod(shutil.copy(source, folder), 0o644)
+        settings = {"trustStorePath": "authority.pem", "keyStorePath": "ours.p12", "keyStorePassword": STORE_PASSWORD}
+        assert found(settings, url, place=Place(None, user, folder)) == []
+        os.chmod(f"{folder}/ours.p12", 0o600)
+        only(FAILS, "runs as the user 12345", found(settings, url, place=Place(None, user, folder)))

@@ -1,0 +1,154 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""No signal goes to a process that is not proved to be the service's own. Wrong pid files stay on a booted host."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from support.node_parts.booted import PATIENCE, SERVICE, Node, host
+from support.node_parts.host import wait_for
+
+__all__ = ["host"]
+
+KILLING = {"stop_kill": True}
+WITHOUT_PORTS = {"ports": []}
+
+
+@pytest.fixture
+def node(host):
+    return Node(host)
+
+
+def started(node: Node, command: str | None = None) -> int:
+    pid = node.spawn(command or node.command)
+    node.await_serving()
+    return pid
+
+
+def names(node: Node, pid: int) -> None:
+    node.host.write(node.pid_file, f"{pid}\n")
+
+
+def supervised(node: Node) -> int:
+    """The pid of a supervisord that has the service as its only program."""
+    settings = f"[supervisord]\nnodaemon=true\nlogfile=/dev/null\nlogfile_maxbytes=0\ndirectory={node.folder}\n"
+    node.host.write(f"{node.folder}/s.conf", f"{settings}pidfile=/dev/null\n[program:o]\ncommand={node.command}\n")
+    return started(node, f"supervisord -c {node.folder}/s.conf")
+
+
+def nameless(node: Node) -> str:
+    """A command that starts the service from its folder, and does not name its configuration."""
+    run = f"import runpy, sys\nsys.argv[1:] = {[node.path, node.pid_file]}\nrunpy.run_path({SERVICE!r})\n"
+    node.host.write(f"{node.folder}/run.py", run)
+    return f"env -C {node.folder} python3 -S run.py"
+
+
+@pytest.mark.parametrize("ports", [{}, WITHOUT_PORTS], ids=["with ports", "without"])
+def test_a_pid_file_that_names_the_first_process_is_refused(node, ports):
+    started(node)
+    names(node, 1)
+    node.assert_refused("probe-blind", f"{node.pid_file} names process 1 ", service={**KILLING, **ports})
+    assert node.sh("systemctl is-active ssh cron").split() == ["active", "active"]
+
+
+def test_a_pid_file_of_a_supervisor_is_refused_though_it_has_no_other_program(node):
+    supervisor = supervised(node)
+    names(node, supervisor)
+    node.assert_refused("probe-blind", f"{node.pid_file} names process {supervisor} ", "is a supervisor")
+    assert node.lives(supervisor)
+
+
+def test_a_script_that_has_started_another_program_too_is_refused(node):
+    script = started(node, f"sh -c 'cd {node.folder}; sleep 600 & {node.command}; wait'")
+    names(node, script)
+    node.assert_refused("probe-blind", f"names process {script} ", "has also started", "(sleep)")
+
+
+def test_a_pid_file_that_names_what_the_login_descends_from_is_refused(node):
+    started(node)
+    node.as_user = ("sh", "-c", f'echo $$ > {node.pid_file}; "$@"; true', node.path)
+    node.assert_refused("probe-blind", "this login descends from")
+
+
+def test_a_unit_that_the_login_runs_in_is_refused(node):
+    started(node)
+    node.as_user = ("systemd-run", "--quiet", "--pipe", "--wait", "--collect", f"--unit={node.name}")
+    node.assert_refused("probe-blind", "would also end Ansible's own login", service={"manager": "systemd"})
+
+
+@pytest.mark.parametrize("ports", [{}, WITHOUT_PORTS], ids=["with ports", "without"])
+def test_a_pid_file_that_names_another_service_after_the_plan_is_refused_before_the_stop_command(node, ports):
+    neighbour = Node(node.host)
+    other = started(neighbour)
+    started(node)
+    service = {"stop_command": f"/bin/sh -c 'kill $(cat {node.pid_file})'", **ports}
+    planned = node.do("node_info", service=service)
+    assert planned["objections"] == []
+    names(node, other)
+    result = node.call("node_offline", service=service, planned=planned["process"]["pids"])
+    assert result["code"] == "probe-blind" and f"names process {other} " in result["found"]
+    assert neighbour.serves() and node.serves() and not node.beside("held").exists()
+
+
+def test_a_pid_file_that_changes_during_the_stop_leads_no_signal_to_the_other_process(node):
+    pid, other = started(node), node.spawn("sleep 600")
+    service = {"stop_command": f"/bin/sh -c 'echo {other} > {node.pid_file}'", "stop_timeout": 4, **KILLING}
+    result = node.call("node_offline", service=service)
+    assert result["code"] == "node-still-running" and f"Process {other} got no signal" in result["found"]
+    assert node.lives(other) and not node.lives(pid)
+
+
+@pytest.mark.parametrize("misled_by", ["the first process", "a stranger"])
+def test_what_an_earlier_release_remembered_wrongly_gets_no_signal_and_keeps_no_node_held(node, misled_by):
+    pid, other = started(node), node.spawn("sleep 600")
+    node.do("node_offline", state="held")
+    wrong = node.sh("ps -e -o pid=").split() if misled_by == "the first process" else [other]
+    starts = node.sh(f"cd /proc; for p in {' '.join(map(str, wrong))}; do cut -d' ' -f1,22 $p/stat; done; true")
+    marker = json.loads(node.beside("held").read_text())
+    del marker["seen"]["proved"]
+    marker["seen"]["pids"] = [
+        {"pid": int(number), "start": int(start), "cmd0": ""} for number, start in map(str.split, starts.splitlines())
+    ]
+    node.beside("held").write_text(json.dumps(marker))
+    node.do("node_offline", service=KILLING)
+    assert not node.lives(pid) and node.lives(other)
+    assert node.sh("systemctl is-active ssh cron").split() == ["active", "active"]
+    assert node.online("embedded")["started"] and node.serves()
+
+
+@pytest.mark.parametrize(
+    "wrapper",
+    ["{}; true", "{} 2>&1 | cat | cat", "{} & while sleep 1; do :; done"],
+    ids=["parent", "pipes", "naps"],
+)
+def test_a_wrapper_of_the_service_and_of_nothing_else_is_stopped_with_it(node, wrapper):
+    script = started(node, f"sh -c '{wrapper.format(node.command)}'")
+    names(node, script)
+    assert node.do("node_info")["objections"] == []
+    node.do("node_offline", service={"stop_timeout": 6})
+    assert not node.lives(script) and not node.serves()
+
+
+def test_a_process_with_neither_port_nor_named_configuration_gets_a_signal_only_if_the_plan_has_seen_it(node):
+    pid = started(node, nameless(node))
+    planned = node.do("node_info", service=WITHOUT_PORTS)
+    assert planned["objections"] == []
+    assert "got no signal" in node.call("node_offline", service=WITHOUT_PORTS)["found"] and node.lives(pid)
+    node.do("node_offline", service=WITHOUT_PORTS, planned=planned["process"]["pids"])
+    assert wait_for(lambda: not node.lives(pid), PATIENCE)
+
+
+def test_a_wrapper_that_starts_the_service_again_and_again_is_stopped_after_a_trial_of_the_hold(node):
+    loop = f"{node.folder}/loop"
+    node.host.write(loop, f"while :; do echo $$ > {loop}.pid; {node.command}; sleep 2; done\n")
+    service = {"pid_file": f"{loop}.pid", "start_command": f"setsid -f sh {loop}", "stop_timeout": 6}
+    started(node, f"sh {loop}")
+    node.do("node_offline", service=service)
+    assert node.do("node_offline", service=service, state="tried")["proofs"]
+    assert not node.lives(int(node.sh(f"cat {loop}.pid")))
+    assert node.online("embedded", service=service)["started"] and node.serves()

@@ -1,0 +1,631 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The guards of docs/how-it-stays-safe.md, each taken out of the code: a test of `make test` must fail without it."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+from typing import NamedTuple
+
+import pytest
+
+from support.without_guards import GUARDS_FILE, NOTICED_FILE, selects
+
+ROOT = Path(__file__).resolve().parents[3]
+UNITS = "tests/unit/plugins/module_utils"
+PLAN = f"{UNITS}/planning"
+OWNERSHIP = f"{UNITS}/node/processes/test_ownership.py"
+SWITCHING = f"{UNITS}/node/files/test_switching.py"
+NEXT = f"{PLAN}/test_next_command.py"
+STORE = "tests/integration/postgres/test_postgres_store.py"
+MODULES = "tests/integration/postgres/test_kvs_modules.py"
+EFFECTS = "tests/integration/postgres/test_bound_effects.py"
+TABLE = "tests/integration/postgres/test_postgres_search_path.py"
+FENCE = "tests/integration/other_clients/test_fence.py"
+CASSANDRA = "tests/integration/cassandra_store/test_cassandra_in_memory.py"
+NODE = "tests/integration/nodes/test_node_modules.py"
+STEPS = "tests/integration/procedures/test_steps.py"
+TRIAL = "tests/integration/nodes/test_hold_trial.py"
+
+
+class Guard(NamedTuple):
+    """A part of a condition in a file of the domain, what it is instead where nobody looks, and the test that fails."""
+
+    file: str
+    condition: str
+    test: str
+    instead: str = "False"
+
+
+GUARDS = {
+    "the_invalidation_compares_the_bound": Guard(
+        "stores/postgres/store.py", "number != expected_bound",
+        f"{STORE}::TestPostgres::test_a_bound_that_is_not_the_expected_one_is_left_alone",
+    ),
+    "what_only_the_primary_has_is_not_done": Guard(
+        "stores/postgres/store.py", "not confirmed and self._connection.standbys().any_synchronous",
+        f"{EFFECTS}::test_no_invalidation_counts_while_a_synchronous_standby_is_away",
+    ),
+    "an_asynchronous_standby_is_waited_for": Guard(
+        "stores/postgres/store.py", "standbys.are_behind(position)",
+        f"{EFFECTS}::test_an_invalidation_waits_for_an_asynchronous_standby_that_is_behind",
+    ),
+    "a_change_by_the_client_waits_for_the_standbys": Guard(
+        "stores/postgres/store.py", "self._standbys_that_have_it(confirmed=False)",
+        f"{EFFECTS}::test_the_run_that_leaves_the_change_to_a_client_waits_for_the_synchronous_standby_too", "()",
+    ),
+    "a_server_that_withholds_its_timeline_must_have_run_on": Guard(
+        "identity.py", "started[0] != started[1]", f"{UNITS}/test_identity.py"
+    ),
+    "a_change_of_the_bound_is_read_back": Guard(
+        "stores/postgres/store.py", "is_achieved(after)",
+        f"{STORE}::test_a_value_that_a_trigger_puts_in_place_of_ours_is_noticed", "True",
+    ),
+    "a_restored_bound_is_above_all_that_is_known": Guard(
+        "stores/bound_changes.py", "max(at_least, known + 1)", f"{UNITS}/stores/test_bound_changes.py", "at_least"
+    ),
+    "a_bound_below_what_is_on_record_is_none": Guard(
+        "planning/checks/numbers.py", "numbers and number < on_record", f"{UNITS}/planning/test_fleet_plan.py"
+    ),
+    "a_host_is_a_node_of_one_service": Guard(
+        "planning/checks/inventory.py", 'node["service"] and len(named) > 1', f"{UNITS}/planning/test_fleet_plan.py"
+    ),
+    "a_witness_above_the_bound_speaks_against_it": Guard(
+        "planning/checks/numbers.py", "wrong = witness_above(number, witnesses, fresh if on_timelock else None)",
+        f"{UNITS}/procedures/test_handover_check.py", "wrong = None",
+    ),
+    "the_store_is_the_one_that_the_run_began_with": Guard(
+        "identity.py", "difference = same_kvs(before, now)", f"{UNITS}/test_identity.py", "difference = None"
+    ),
+    "the_store_was_not_put_back_to_an_older_state": Guard(
+        "identity.py", 'int(now.get("position", 0)) < int(before.get("position", 0))', f"{UNITS}/test_identity.py"
+    ),
+    "the_table_is_the_one_that_the_login_of_the_service_finds": Guard(
+        "stores/postgres/store.py", 'kvs.get("service_user") or ',
+        f"{TABLE}::test_every_effect_is_on_the_table_of_the_service_whatever_the_login_itself_finds", "",
+    ),
+    "a_table_is_not_chosen_of_several_where_nobody_can_tell": Guard(
+        "stores/postgres/table.py", "schemas is None and len(found) > 1",
+        f"{TABLE}::test_where_nobody_can_tell_the_table_both_are_named_with_their_bounds",
+    ),
+    "an_effect_is_on_the_table_that_was_read": Guard(
+        "stores/postgres/table.py", "now != (place.oid,)",
+        f"{TABLE}::test_a_table_that_came_in_the_place_of_the_one_that_was_read_is_not_touched",
+    ),
+    "an_effect_is_on_the_table_on_record": Guard(
+        "stores/postgres/store.py", "known not in (None, place.oid)",
+        f"{TABLE}::test_no_effect_of_a_run_is_on_another_table_than_the_one_on_its_record",
+    ),
+    "no_variable_of_the_controller_leads_a_connection_elsewhere": Guard(
+        "stores/postgres/connection.py", "environment.unheard()",
+        "tests/integration/postgres/test_postgres_connection.py"
+        "::test_several_connections_at_once_are_all_made_without_the_environment",
+        "threading.Lock()",
+    ),
+    "the_running_service_uses_the_store_that_was_read": Guard(
+        "planning/checks/wall_clock_checks.py", "silent = _silent(service)",
+        f"{UNITS}/planning/checks/test_wall_clock_checks.py", "silent = []",
+    ),
+    "timestamps_that_went_back_are_found": Guard(
+        "planning/checks/wall_clock_checks.py", 'after["at"] - before["at"] > explained + _SLACK',
+        f"{UNITS}/planning/checks/test_wall_clock_checks.py",
+    ),
+    "an_effect_needs_the_lock_of_its_run": Guard(
+        "stores/lock.py", 'holder.get("run_id") != guard.run_id', f"{UNITS}/stores/test_lock.py"
+    ),
+    "an_effect_needs_the_epoch_of_its_lock": Guard(
+        "stores/lock.py", "record.epoch != guard.epoch", f"{UNITS}/stores/test_lock.py"
+    ),
+    "a_lock_is_taken_from_another_run_only_by_its_name": Guard(
+        "stores/lock.py", 'holder.get("run_id") != take_over', f"{UNITS}/stores/test_lock.py"
+    ),
+    "a_node_obeys_no_run_of_an_earlier_epoch": Guard(
+        "node/files/epoch.py", 'found["epoch"] > run.epoch', f"{UNITS}/node/files/test_epoch.py"
+    ),
+    "a_proof_grows_old": Guard("proofs.py", "seconds > max_age", f"{UNITS}/test_proofs.py"),
+    "nobody_is_looked_for_before_the_last_node_is_held": Guard(
+        "proofs.py", "taken < max(held_at.values())", f"{UNITS}/test_proofs.py"
+    ),
+    "a_probe_that_never_saw_its_node_proves_nothing": Guard(
+        "proofs.py", 'not proof.get("seen_before")', f"{UNITS}/test_proofs.py"
+    ),
+    "timelock_is_above_the_bound_before_the_invalidation": Guard(
+        "proofs.py", "fresh <= above", f"{UNITS}/test_proofs.py"
+    ),
+    "what_is_read_back_is_invalidated": Guard(
+        "procedures/checks/migration.py", 'store["state"] != INVALIDATED', f"{UNITS}/procedures/test_handover_check.py"
+    ),
+    "what_is_read_back_has_ts_as_its_backup": Guard(
+        "procedures/checks/migration.py", "if number != ts:\n        raise Refusal(",
+        f"{UNITS}/procedures/test_handover_check.py", "if False:\n        raise Refusal(",
+    ),
+    "timelock_is_above_ts_before_a_node_starts": Guard(
+        "procedures/checks/migration.py", "fresh <= ts",
+        f"{UNITS}/procedures/test_handover_check.py",
+    ),
+    "the_lock_was_not_lost_since_ts_was_read": Guard(
+        "procedures/checks/migration.py", "(run_id, epoch) != _lock(expected)",
+        f"{UNITS}/procedures/test_handover_check.py",
+    ),
+    "no_node_goes_back_to_a_store_below_what_was_read_of_it": Guard(
+        "procedures/checks/migration.py", "_number(store) < _read_before(plan, expected)",
+        f"{UNITS}/procedures/test_handover_check.py",
+    ),
+    "a_node_starts_only_with_the_handover_of_its_own_run": Guard(
+        "node/online.py", "not handover or str(handover.get(\"epoch\")) != str(run.epoch) or"
+        " handover.get(\"run_id\") != run.run_id",
+        f"{NODE}::test_the_new_configuration_needs_the_handover_of_this_very_run",
+    ),
+    "a_node_starts_only_when_its_old_process_is_gone": Guard(
+        "node/online.py", "while look.running:", SWITCHING, "while False:",
+    ),
+    "the_store_is_the_one_that_the_running_service_has": Guard(
+        "client_config/java_options.py", "keys and keys[0] in _READ", f"{UNITS}/client_config/test_java_options.py"
+    ),
+    "the_store_is_the_one_of_the_install_configuration": Guard(
+        "client_config/cassandra_address.py", "own = _listed(block, version)",
+        f"{UNITS}/client_config/test_cassandra_address.py", "own = None",
+    ),
+    "a_way_back_begins_only_when_nobody_uses_timelock": Guard(
+        "timelock/cluster.py", "if taken:", f"{UNITS}/timelock/test_timelock_info.py", "if False:"
+    ),
+    # Whose process it is
+    "a_signal_goes_only_to_a_proved_process": Guard(
+        "node/offline.py", "node.probe.proved(node.probe.look(seen), planned)", OWNERSHIP,
+        "node.probe.look(seen).processes",
+    ),
+    "a_process_without_port_or_configuration_is_not_proved": Guard(
+        "node/processes/ownership.py", "if tree & bearers else", OWNERSHIP, "if True else",
+    ),
+    "a_likely_process_must_be_the_one_that_the_plan_has_seen": Guard(
+        "node/processes/probe.py", "look.verdict.likely & _among(look.processes, planned or [])", OWNERSHIP,
+        "look.verdict.likely",
+    ),
+    "a_process_is_known_by_its_number_and_its_start": Guard(
+        "node/processes/probe.py", "(process.pid, process.start) in known", OWNERSHIP, "process.pid in dict(known)",
+    ),
+    "a_process_like_one_of_the_last_hold_has_its_user": Guard(
+        "node/processes/procfs.py", 'str(user["uid"]), ', OWNERSHIP, "",
+    ),
+    "a_wrapper_is_the_parent_of_nothing_else": Guard(
+        "node/processes/ownership.py", "other = self._bystander(pid, bearers)", OWNERSHIP, "other = None",
+    ),
+    "the_first_process_is_never_the_services_own": Guard("node/processes/ownership.py", "pid == 1", OWNERSHIP),
+    "a_supervisor_is_never_the_services_own": Guard("node/processes/ownership.py", "names & _SUPERVISORS", OWNERSHIP),
+    "the_login_is_never_the_services_own": Guard(
+        "node/processes/ownership.py", "if pid in self.login:", OWNERSHIP, "if False:",
+    ),
+    "the_node_looks_again_before_the_hold": Guard("node/offline.py", "doubt is not None", OWNERSHIP),
+    "no_stop_script_is_run_on_a_pid_file_that_names_a_stranger": Guard(
+        "node/offline.py", "stranger is not None", OWNERSHIP,
+    ),
+    "a_held_service_that_is_started_over_and_over_is_stopped": Guard(
+        "node/online.py", "offline.end_restarts(node, seen, restarts)", SWITCHING, "pass",
+    ),
+    "nothing_is_killed_unless_that_is_allowed": Guard("node/offline.py", "service.stop_kill", OWNERSHIP, "True"),
+    # The plan
+    "a_service_must_see_the_hold": Guard("node/processes/probe.py", " or self._unread(look)", OWNERSHIP, ""),
+    "a_file_that_is_mounted_by_itself_is_held_only_if_the_mount_ends": Guard(
+        "node/files/config_in_use.py", "if read and (keeper", OWNERSHIP, "if False and (keeper",
+    ),
+    "the_replication_must_bear_it": Guard(
+        "planning/checks/store_checks.py", "concerned and finding.code and not deferred", f"{PLAN}/test_replication.py",
+    ),
+    "the_probe_of_the_ports_must_see_the_node": Guard(
+        "planning/checks/node_checks.py", "if silent:", f"{PLAN}/test_fleet_plan.py", "if False:",
+    ),
+    "the_probe_of_the_sessions_must_see_the_node": Guard(
+        "planning/sessions/visibility.py", "[_not_shown(service, hidden)] if hidden else []",
+        f"{PLAN}/test_fleet_plan.py", "[]",
+    ),
+    "a_node_must_get_through_to_timelock": Guard(
+        "planning/checks/reach_checks.py", "if finding.weight == FAILS:", f"{PLAN}/test_reach_checks.py", "if False:",
+    ),
+    "the_plan_makes_no_namespace": Guard(
+        "operations/fleet_plan.py", "if name in listed", f"{UNITS}/operations/test_fleet_plan.py", "",
+    ),
+    "check_mode_asks_for_no_namespace": Guard(
+        "operations/fleet_plan.py", " and not check_mode", f"{UNITS}/operations/test_fleet_plan.py", "",
+    ),
+    "the_namespace_of_a_service_that_another_run_holds_is_left_alone": Guard(
+        "planning/checks/timelock_checks.py", "record.holder_of_another(take_over, holder_gone) is None",
+        f"{PLAN}/test_own_namespaces.py", "True",
+    ),
+    "a_namespace_of_somebody_else_is_not_used": Guard(
+        "planning/checks/timelock_checks.py", "listed and not (own or used_already or service.request.adopt_namespace)",
+        f"{PLAN}/test_fleet_plan.py",
+    ),
+    "a_service_that_has_changed_since_the_plan_is_refused": Guard(
+        "planning/checks/kept_plan.py", "before.get(key) != now[key]", f"{PLAN}/test_applied.py",
+    ),
+    "no_way_begins_while_another_is_unfinished": Guard(
+        "planning/checks/store_checks.py", "unfinished_other_way(service) or ", f"{PLAN}/test_reverse.py", "",
+    ),
+    "a_timelock_that_answers_is_not_lost": Guard(
+        "planning/procedures/rollback.py", "service.fresh_timestamp is not None", f"{PLAN}/test_reverse.py",
+    ),
+    "the_number_for_a_lost_timelock_is_above_all_that_is_known": Guard(
+        "planning/procedures/rollback.py", "above and not service.live", f"{PLAN}/test_reverse.py",
+    ),
+    "no_number_is_needed_only_if_every_node_is_still_held": Guard(
+        "planning/checks/timelock_checks.py", " and held and ", f"{PLAN}/test_lost_timelock.py", " and ",
+    ),
+    "another_list_has_a_server_that_the_nodes_use": Guard(
+        "planning/procedures/server_list.py", "not in_common(used, named)", f"{PLAN}/test_server_list.py",
+    ),
+    "a_rename_stops_every_node": Guard(
+        "planning/procedures/rename.py", "stop=tuple(service.names)", f"{PLAN}/test_rename.py", "stop=()",
+    ),
+    "a_repair_takes_no_node_for_gone_without_a_word": Guard(
+        "planning/checks/manual_migration.py", "if not names:", f"{PLAN}/test_manual_migration.py", "if True:",
+    ),
+    "a_repair_needs_a_timelock_that_nobody_has_used": Guard(
+        "planning/checks/numbers.py", 'reached <= int(source["number"])', f"{PLAN}/test_manual_migration.py",
+    ),
+    "a_repair_of_the_backup_holds_every_node": Guard(
+        "planning/procedures/migrate.py", "if misplaced or ", f"{PLAN}/test_manual_migration.py", "if ",
+    ),
+    "a_node_that_is_down_was_seen_running": Guard("planning/checks/node_checks.py", "node.was_seen and ", NEXT, ""),
+    "a_node_that_is_down_was_seen_at_the_store": Guard(
+        "planning/checks/node_checks.py", " and node.name in seen", NEXT, "",
+    ),
+    "a_node_that_serves_shows_its_session_now": Guard(
+        "planning/sessions/visibility.py", "service.record.unfinished or node.is_down", NEXT, "True",
+    ),
+    "only_a_namespace_that_a_node_has_is_left_again": Guard("planning/facts.py", " and bool(self.renamed)", NEXT, ""),
+    "a_rename_back_is_not_undone_before_it_has_ended": Guard(
+        "planning/facts.py", ' and not self.record.get("renames_back")', NEXT, "",
+    ),
+    "a_rename_back_goes_above_the_new_namespace": Guard(
+        "planning/procedures/rename.py", "if service.is_to_be_renamed_back else", NEXT, "if False else",
+    ),
+    "a_rollback_does_without_timelock_by_itself_only_if_no_node_was_on_it": Guard(
+        "planning/procedures/rollback.py", " or highest_known(service) is None", NEXT, "",
+    ),
+    "no_node_is_started_by_hand_beside_another_refusal": Guard(
+        "planning/next_command.py", '{refusal["code"] for refusal in refusals} != {DOWN}',
+        f"{NEXT}::test_a_stopped_node_of_an_embedded_service_is_started_by_hand_unless_more_is_wrong",
+    ),
+    # The hold
+    "the_new_file_is_bound_to_the_one_that_it_was_made_from": Guard(
+        "node/staging.py", 'source not in (about["source_sha256"], about["sha256"])', SWITCHING,
+    ),
+    "the_hold_replaces_the_configuration": Guard(
+        "node/files/hold.py", "disk.move(beside.next, beside.path)\n        except", SWITCHING, "pass\n        except",
+    ),
+    "a_hold_must_be_unchanged": Guard("node/files/hold.py", "not is_intact(beside, marker)", SWITCHING),
+    "a_hold_must_be_unchanged_after_the_look_too": Guard(
+        "node/offline.py", "    require_held(node, marker)", SWITCHING, "    pass",
+    ),
+    "the_processes_of_before_must_be_gone": Guard(
+        "node/processes/probe.py", "self._remembered(remembered, everything) | self._alike", OWNERSHIP, "self._alike",
+    ),
+    "no_process_like_them_may_be_there": Guard(
+        "node/processes/probe.py", " | self._alike(remembered, everything)", OWNERSHIP, "",
+    ),
+    "nobody_may_listen_on_the_ports": Guard("node/offline.py", "while look.listening:", SWITCHING, "while False:"),
+    "no_process_of_the_host_may_be_connected_to_the_store": Guard(
+        "node/offline.py", "while left:", SWITCHING, "while False:",
+    ),
+    "a_held_node_that_comes_up_is_no_rehearsal": Guard("node/hold_trial.py", "if sign:", TRIAL, "if False:"),
+    "a_node_works_under_its_lock_file": Guard(
+        "node/files/lock.py", "fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)",
+        f"{NODE}::test_a_module_that_is_stopped_keeps_its_successor_out_and_one_that_waited_obeys_the_newer_run",
+        "pass",
+    ),
+    "a_node_is_held_only_by_a_run_that_it_obeys": Guard(
+        "operations/node_offline.py", 'obey(node.install, run, holds=state in ("offline", "held"))',
+        f"{NODE}::test_a_newer_run_takes_a_held_node_over", "pass",
+    ),
+    "a_node_is_started_only_by_a_run_that_it_obeys": Guard(
+        "operations/node_online.py", "obey(node.install, run)", f"{NODE}::test_a_newer_run_takes_a_held_node_over",
+        "pass",
+    ),
+    "systemd_does_not_start_a_held_node": Guard(
+        "operations/node_stage.py", "node.manager.install_barrier(node.install.marker)",
+        f"{TRIAL}::test_systemd_does_not_start_a_held_node_whatever_its_file_says", "pass",
+    ),
+    # The next file, and the start
+    "the_new_file_is_what_was_staged": Guard("node/staging.py", 'disk.sha256(staged) != about["sha256"]', SWITCHING),
+    "the_source_of_the_new_file_is_what_was_held": Guard(
+        "node/files/switching.py", 'about["source_sha256"] != marker["sha256"]', SWITCHING,
+    ),
+    "a_file_that_is_there_already_is_the_one_that_the_plan_has_read": Guard(
+        "node/online.py", "_require_as_looked_at(node, looked_at)", SWITCHING, "pass",
+    ),
+    "no_process_older_than_its_file_is_taken_for_the_new_one": Guard(
+        "node/online.py", "if old := self._older(look):", SWITCHING, "if False:",
+    ),
+    "a_node_serves_with_a_process_younger_than_its_file": Guard(
+        "node/online.py", "if self._older(look):", SWITCHING, "if False:",
+    ),
+    "a_node_serves_on_its_ports": Guard("node/online.py", "if closed:", SWITCHING, "if False:"),
+    "a_node_serves_in_health": Guard("node/online.py", 'answer is not None and not answer["ok"]', SWITCHING),
+    "a_node_serves_with_a_connection_to_timelock": Guard("node/online.py", 'not proof["timelock"]', SWITCHING),
+    "a_node_that_may_be_on_timelock_is_not_put_back": Guard(
+        "node/online.py", "if switched if not kept", SWITCHING, "if False if not kept",
+    ),
+    # Sessions and the fence
+    "a_session_of_another_is_refused": Guard(
+        "operations/kvs_sessions_info.py", "    if sessions:\n",
+        f"{MODULES}::test_a_session_is_refused_where_that_is_asked_for_and_named", "    if False:\n",
+    ),
+    "a_session_of_another_leaves_no_proof": Guard(
+        "operations/kvs_sessions_info.py", "complete and not sessions", f"{UNITS}/stores/clients/test_sessions.py",
+        "complete",
+    ),
+    "every_host_of_cassandra_must_have_been_looked_at": Guard(
+        "cluster_sessions.py", "if not missing:", f"{UNITS}/stores/clients/test_sessions.py", "if True:",
+    ),
+    "every_client_of_a_pooler_counts": Guard(
+        "pooler_sessions.py", "direct + pooled", f"{PLAN}/test_session_way.py", "direct",
+    ),
+    "every_session_that_is_not_the_poolers_own_counts": Guard(
+        "pooler_sessions.py", "direct + pooled", f"{PLAN}/test_session_way.py", "pooled",
+    ),
+    "a_new_session_is_the_poolers_only_from_its_host": Guard(
+        "pooler_sessions.py", "return from_there and", f"{PLAN}/test_session_way.py", "return",
+    ),
+    "a_pooler_that_no_node_uses_is_asked": Guard(
+        "planning/sessions/spare_poolers.py", "self._consoles or self._ports", f"{PLAN}/test_session_way.py"
+    ),
+    "a_proof_of_the_sessions_is_of_this_database": Guard(
+        "proofs.py", '            later_identity(proof.get("kvs_identity") or {}, identity)', f"{UNITS}/test_proofs.py",
+        "            pass",
+    ),
+    "all_proofs_are_of_one_run": Guard("proofs.py", "len(guards) > 1", f"{UNITS}/test_proofs.py"),
+    "a_fence_ends_the_sessions_of_the_old_login": Guard(
+        "stores/postgres/store.py", "self._end_sessions(login, guard)",
+        f"{FENCE}::test_a_login_is_shut_out_its_sessions_are_ended_and_a_second_time_nothing_changes", "[]",
+    ),
+    "a_fence_compares_the_lock": Guard(
+        "stores/postgres/store.py", "self._require_guard(cursor, place, guard)\n            if enabled",
+        f"{FENCE}::test_a_run_that_has_lost_its_lock_shuts_nobody_out_and_lets_nobody_in", "if enabled",
+    ),
+    "nobody_is_let_in_while_the_store_is_invalidated": Guard(
+        "stores/postgres/store.py", "require_openable(postgres_table.state(cursor, place, self._table))",
+        f"{FENCE}::test_nobody_is_let_in_again_to_a_store_that_is_invalidated", "pass",
+    ),
+    "a_fence_on_cassandra_writes_down_what_it_takes": Guard(
+        "stores/cassandra/login.py", "self._note(login, _both(held, self._taken(login)), guard)", CASSANDRA, "pass",
+    ),
+    "a_fence_on_cassandra_is_tried": Guard("stores/cassandra/login.py", "trial.require_refused()", CASSANDRA, "pass"),
+    "a_fence_on_cassandra_reads_the_lock": Guard(
+        "stores/cassandra/login.py", "lock.require_guard(self._record.read(), guard)", CASSANDRA, "pass",
+    ),
+    # The effects
+    "a_fast_forward_is_read_back": Guard(
+        "timelock/cluster.py", "if fresh <= timestamp:", f"{UNITS}/timelock/test_operations.py", "if False:",
+    ),
+    "fresh_timestamps_rise": Guard(
+        "timelock/client.py", "before is not None and number <= before",
+        f"{UNITS}/timelock/test_operations.py",
+    ),
+    "a_quiet_namespace_has_kept_its_leader": Guard(
+        "timelock/cluster.py", 'earlier["leader"] != later["leader"]', f"{UNITS}/timelock/test_timelock_info.py",
+    ),
+    "a_namespace_must_move_by_more_than_the_runs_own_calls": Guard(
+        "timelock/cluster.py", 'first["fresh_timestamp"] > own', f"{UNITS}/timelock/test_timelock_info.py",
+        'first["fresh_timestamp"] > 0',
+    ),
+    "no_client_has_written_down_a_timestamp_while_all_is_quiet": Guard(
+        "operations/timestamp_info.py", "if written:",
+        f"{MODULES}::test_a_client_that_writes_down_a_timestamp_when_none_is_to_run_is_noticed_whatever_its_counter",
+        "if False:",
+    ),
+    "the_invalidation_wants_its_proofs": Guard(
+        "stores/bound_changes.py",
+        'require_offline(params["nodes"], offline, identity, params["max_proof_age"], waived)',
+        f"{MODULES}::test_without_what_it_depends_on_no_bound_is_invalidated", "pass",
+    ),
+    "the_invalidation_wants_timelock_above_the_bound": Guard(
+        "stores/bound_changes.py", "timelock or (above is not None and not waived)",
+        f"{MODULES}::test_a_timelock_that_is_not_above_the_bound_leaves_it_live",
+    ),
+    "an_effect_keeps_the_record_locked": Guard(
+        "stores/postgres/store.py", ", keep=True",
+        f"{STORE}::test_a_lock_cannot_be_taken_over_in_the_middle_of_an_effect", "",
+    ),
+    "an_effect_keeps_the_table_locked": Guard(
+        "stores/postgres/store.py", "postgres_table.lock(cursor, place, self._table)",
+        f"{EFFECTS}::test_a_block_that_a_client_takes_while_the_invalidation_waits_is_seen", "pass",
+    ),
+    "a_lost_session_is_ended_before_the_store_is_read": Guard(
+        "stores/postgres/connection.py", "session and self._settle(session)",
+        f"{STORE}::test_a_commit_that_never_arrived_is_read_back_as_not_done_and_cannot_come_late",
+    ),
+    "the_lock_is_taken_only_at_the_epoch_of_the_plan": Guard(
+        "stores/lock.py", "planned is not None and epoch != planned", CASSANDRA,
+    ),
+    "a_lock_is_taken_without_asking_only_from_the_same_user_and_boot": Guard(
+        "run_holder.py", 'not shares("user", "boot_id")', f"{UNITS}/run/test_holder.py",
+    ),
+    "cassandra_is_read_at_serial": Guard("stores/cassandra/store.py", ", serial=True", CASSANDRA, ""),
+    "the_invalidation_on_cassandra_compares_the_bound": Guard(
+        "stores/cassandra/store.py", "if number != expected:", CASSANDRA, "if False:",
+    ),
+    "the_lock_is_read_just_before_a_batch": Guard(
+        "stores/cassandra/store.py", "                lock.require_guard(self._record.read(), guard)\n", CASSANDRA, "",
+    ),
+    "a_write_that_may_still_be_made_has_not_failed": Guard(
+        "stores/cassandra/store.py", "unseen(problem) if sent else problem", CASSANDRA, "problem",
+    ),
+    "a_read_that_fails_after_a_batch_leaves_it_unknown": Guard(
+        "stores/cassandra/store.py", "as refusal:\n                raise unseen(refusal) if sent", CASSANDRA,
+        "as refusal:\n                raise refusal if sent",
+    ),
+    "a_batch_that_is_refused_leaves_an_earlier_one_unknown": Guard(
+        "stores/cassandra/store.py", 'unreachable":\n                    raise unseen(refusal)', CASSANDRA,
+        'unreachable":\n                    raise refusal',
+    ),
+    "a_raise_takes_no_invalidation_back": Guard(
+        "stores/bound_changes.py", "raise_only and state.state != ACTIVE", CASSANDRA,
+    ),
+    "a_bound_is_made_live_only_when_every_node_is_configured": Guard(
+        "operations/timestamp_restore.py",
+        'require_each(CONFIGURED, params["nodes"], proofs, params["max_proof_age"], waived)',
+        f"{EFFECTS}::test_a_bound_is_made_live_only_with_this_runs_proof_that_every_node_is_configured", "pass",
+    ),
+    "a_live_bound_is_above_what_timelock_has_issued": Guard(
+        "operations/timestamp_restore.py", 'max(at_least, int(params["timelock_proof"]["fresh_timestamp"]))',
+        f"{MODULES}::test_the_way_back_ends_above_what_timelock_issued", "at_least",
+    ),
+    "a_store_is_opened_only_when_every_node_serves": Guard(
+        "operations/timestamp_restore.py", 'require_each(SERVING, params["nodes"]',
+        f"{EFFECTS}::test_a_store_is_opened_only_when_every_node_serves_and_is_not_invalidated_before",
+        "require_each(SERVING, []",
+    ),
+    "no_bound_is_moved_under_nodes_that_may_run": Guard(
+        "stores/bound_changes.py", "guarded and state.state == ACTIVE",
+        f"{EFFECTS}::test_a_rollback_does_not_move_a_bound_that_embedded_nodes_may_use",
+    ),
+    # The steps
+    "no_lock_is_taken_for_a_refused_plan": Guard(
+        "procedures/migrate.py", "judgements.require_planned(given.plan)", STEPS, "pass",
+    ),
+    "no_other_way_has_begun_since_the_plan": Guard(
+        "procedures/migrate.py", "require_one_way(given.lock.document, known.direction)", STEPS, "pass",
+    ),
+    "the_intent_is_on_record": Guard("procedures/migrate.py", "changes=_intent(known)", STEPS, "changes={}"),
+    "a_rehearsal_asks_timelock_nothing": Guard("procedures/migrate.py", "if plan.rehearsal:", STEPS, "if False:"),
+    "every_node_is_proved_gone": Guard(
+        "procedures/coordinator.py", "proofs_of_nodes(given.plan.nodes_to_stop, given.stopped)", STEPS, "[]",
+    ),
+    "ts_is_read_when_nobody_uses_the_store": Guard(
+        "procedures/migrate.py", "seen.proofs = prove_offline(do, given)\n    seen.store", STEPS,
+        "pass\n    seen.store",
+    ),
+    "ts_is_on_record": Guard("procedures/migrate.py", '{"numbers": {"bound": seen.ts}}', STEPS, "{}"),
+    "the_sessions_are_checked_again_before_the_invalidation": Guard(
+        "procedures/migrate.py", "seen.proofs = prove_offline(do, given)\n    #", STEPS,
+        "seen.proofs = given.read.proofs\n    #",
+    ),
+    "the_read_back_checks_the_sessions": Guard(
+        "procedures/migrate.py", "seen.proofs = prove_alone(do, given)", STEPS,
+        "seen.proofs = given.read.proofs or given.quiet.proofs",
+    ),
+    "the_store_that_is_read_back_is_the_same_one": Guard(
+        "procedures/checks/migration.py", 'later_identity(expected["identity"], store["identity"])', STEPS, "pass",
+    ),
+    "the_first_node_takes_timestamps_before_the_others_start": Guard(
+        "procedures/migrate.py", 'judgements.require_moved(known.first_nodes[0], fresh["moved"], fresh)', STEPS,
+        "pass",
+    ),
+    "a_client_that_migrates_itself_needs_the_proofs_of_an_invalidation": Guard(
+        "procedures/migrate.py", "seen.proofs = prove_offline(do, given)\n    fresh", STEPS,
+        "seen.proofs = given.read.proofs\n    fresh",
+    ),
+    "a_client_that_migrates_itself_is_on_record_first": Guard(
+        "procedures/migrate.py", 'write_down(do, known, changes={"own_migration": True})', STEPS, "pass",
+    ),
+    "a_namespace_is_left_when_nobody_has_a_session": Guard(
+        "procedures/rollback.py", "gone + prove_alone(do, given)", STEPS, "gone",
+    ),
+    "the_quiet_period_passes": Guard(
+        "procedures/rollback.py", "quiet_seconds=known.outage.quiet_wait", STEPS, "quiet_seconds=0",
+    ),
+    "the_last_timestamp_follows_the_one_before_without_a_gap": Guard(
+        "procedures/rollback.py", "quiet_since=left, ", STEPS, "",
+    ),
+    "an_idle_client_is_found_by_what_it_writes_down": Guard(
+        "procedures/rollback.py", "read_store(do, known, written_before=written)", STEPS, "pass",
+    ),
+    "a_bound_is_made_live_far_above_timelock": Guard(
+        "procedures/checks/rollback.py", 'fresh + parse_number(margin, "margin")', STEPS, "fresh",
+    ),
+    "a_live_bound_is_guarded_until_all_nodes_serve": Guard(
+        "procedures/rollback.py", "guarded=True", STEPS, "guarded=False",
+    ),
+    "a_bound_is_raised_if_timelock_has_come_near": Guard(
+        "procedures/rollback.py", "if raise_to is not None:", STEPS, "if False:",
+    ),
+    "the_nodes_take_a_block_before_the_store_is_opened": Guard(
+        "procedures/rollback.py", "if not given.plan.live:", STEPS, "if False:",
+    ),
+    "the_last_timestamp_of_a_namespace_is_above_all_that_is_known": Guard(
+        "procedures/checks/start_proofs.py", 'require_above_known(plan, last, "timelock-behind-backup")', STEPS, "pass",
+    ),
+    "the_old_namespace_is_still_quiet_after_a_rename": Guard(
+        "procedures/checks/start_proofs.py", "require_quiet(earlier, later)", STEPS, "pass",
+    ),
+    "another_list_leads_to_the_same_leader": Guard(
+        "procedures/rolling.py", "require_one_cluster(node, used, fresh)", STEPS, "pass",
+    ),
+    "a_lost_invalidation_is_made_to_fail_before_nodes_are_put_back": Guard(
+        "procedures/failure.py", "raised = _raise(do, given)", STEPS, "pass",
+    ),
+    "the_raise_after_a_lost_invalidation_takes_none_back": Guard(
+        "procedures/failure.py", "raise_only=True", STEPS, "raise_only=False",
+    ),
+    "no_rollback_begins_by_itself_once_a_node_has_served": Guard(
+        "procedures/failure.py", "else plan.has_served", STEPS, "else False",
+    ),
+    "a_failed_rename_is_over_only_when_every_node_is_switched": Guard(
+        "procedures/failure.py", " and _all_are_switched(given)", f"{UNITS}/procedures/test_failure.py", "",
+    ),
+    "a_rename_whose_namespace_does_not_move_is_not_over": Guard(
+        "procedures/failure.py", ' and any(start.get("failed") for start in given.started)',
+        f"{UNITS}/procedures/test_failure.py", "",
+    ),
+    "a_lost_answer_stays_unknown_when_the_store_is_asked_again": Guard(
+        "procedures/coordinator.py", "{**came, **lost}", f"{UNITS}/procedures/test_coordinator.py", "came",
+    ),
+    "an_idle_client_is_waited_for_if_no_node_shows_the_way_to_the_store": Guard(
+        "procedures/arguments.py", ' and not plan.get("sessions_recalled")',
+        f"{UNITS}/procedures/test_arguments.py", "",
+    ),
+    "a_client_that_did_not_migrate_is_invalidated_for": Guard(
+        "procedures/failure.py", "invalidate(do, given._replace(known=known, forwarded=Seen.of(fresh)), seen)",
+        STEPS, "pass",
+    ),
+    "no_node_is_put_back_once_another_may_be_on_timelock": Guard(
+        "procedures/checks/migration.py", "if _may_be_on_timelock(plan, starts)",
+        f"{UNITS}/procedures/test_handover_check.py", "if False",
+    ),
+    "no_node_is_put_back_while_an_earlier_run_may_give_one_its_file": Guard(
+        "procedures/checks/rollback.py", 'step == "prepare" and _may_be_overtaken(plan, lock.document)',
+        f"{UNITS}/procedures/checks/test_rollback.py",
+    ),
+    "a_client_that_has_migrated_itself_is_not_believed": Guard(
+        "procedures/checks/migration.py", "return handed_over(plan, store, expected, fresh)",
+        f"{UNITS}/procedures/test_handover_check.py", "return {}",
+    ),
+}  # fmt: skip
+"""By what the argument says."""
+
+
+def test_each_guard_is_in_the_code_and_names_a_test_that_make_test_runs(monkeypatch):
+    monkeypatch.syspath_prepend(ROOT / "tests/tools")
+    from checks import suites
+
+    run = ["tests/unit", *(f"{suites.INTEGRATION}/{name}" for name in (*suites.STORE, *suites.STORIES))]
+    for name, guard in GUARDS.items():
+        assert (ROOT / "plugins/module_utils" / guard.file).read_text().count(guard.condition) == 1, name
+        assert any(selects(one, guard.test) for one in run), name
+
+
+@pytest.fixture(scope="module")
+def noticed(request, tmp_path_factory):
+    """For each guard of the chosen tests, the test that fails without it."""
+    chosen = [item.callspec.params["name"] for item in request.session.items if "noticed" in item.fixturenames]
+    folder = tmp_path_factory.mktemp("guards")
+    (folder / GUARDS_FILE).write_text(json.dumps({name: GUARDS[name] for name in chosen}))
+    places = os.pathsep.join(str(ROOT / name) for name in (".build/checkout", "tests", "tests/integration"))
+    settings = {key: value for key, value in os.environ.items() if not key.startswith("PYTEST_")}
+    options = ["-p", "support.without_guards", f"--guards={folder}", "-q", "--tb=no", "--hypothesis-profile=few"]
+    done = subprocess.run(
+        [sys.executable, "-m", "pytest", *options, *sorted({GUARDS[name].test for name in chosen})],
+        cwd=ROOT, env={**settings, "PYTHONPATH": places}, capture_output=True, text=True, check=False,
+    )  # fmt: skip
+    assert (folder / NOTICED_FILE).exists(), done.stdout + done.stderr
+    return json.loads((folder / NOTICED_FILE).read_text())
+
+
+@pytest.mark.parametrize("name", GUARDS)
+def test_without_it_a_test_fails(noticed, name):
+    assert noticed[name], f"{GUARDS[name].test} passes without it, or fails with it too"

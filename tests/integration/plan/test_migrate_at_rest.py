@@ -1,0 +1,157 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Runs on two services that stay as they are: what refuses is the inventory, an option, the controller or TimeLock."""
+
+from __future__ import annotations
+
+import sys
+from pathlib import Path
+
+import pytest
+import yaml
+
+from lab import playbooks
+from support.fleet import STEPS, Fleet, fleet, lab
+from support.mounts import MAY_MOUNT
+
+__all__ = ["lab"]
+
+ROLES = playbooks.ROOT / "roles"
+DANGEROUS = {
+    "the_invalidation": ("timelock/tasks/migrate.yml", 5),
+    "the_start": ("atlasdb/tasks/start.yml", 0),
+    "the_stop": ("atlasdb/tasks/stop.yml", -1),
+}
+
+SSH = """\
+#!/bin/sh
+for command; do :; done
+set -- 'mount --bind {boot_id} /proc/sys/kernel/random/boot_id && exec /bin/sh -c "$0"' "$command"
+exec unshare --mount /bin/sh -c "$@"
+"""
+
+
+@pytest.fixture(scope="module")
+def services(lab, tmp_path_factory):
+    """One of a node, and one of two."""
+    with fleet(lab, tmp_path_factory.mktemp("fleet"), 1, 2) as made:
+        made.rest()
+        yield made
+
+
+@pytest.fixture
+def one(lab, services, tmp_path):
+    """The former, in an inventory of its own."""
+    return Fleet(lab, tmp_path / "fleet", services.services[:1])
+
+
+@pytest.fixture
+def pair(lab, services, tmp_path):
+    """The latter, in an inventory of its own."""
+    return Fleet(lab, tmp_path / "fleet", services.services[1:])
+
+
+@pytest.mark.parametrize("task", DANGEROUS)
+def test_a_run_that_starts_at_a_dangerous_task_does_nothing(services, task):
+    file, position = DANGEROUS[task]
+    name = yaml.safe_load((ROLES / file).read_text())[position]["name"]
+    before = services.look()
+    run = services.play("migrate.yml", "--start-at-task", name)
+    assert run.begun() == [], run.tail
+    assert services.look() == before
+
+
+def test_every_step_has_its_file():
+    assert len(STEPS) == 9
+    for step in STEPS:
+        assert (ROLES / f"timelock/tasks/steps/{step}.yml").exists()
+
+
+def test_a_limit_lists_the_nodes_of_its_service_alone(services):
+    one, other = services.services
+    run = services.play("migrate.yml", "--limit", one.name, "--list-hosts")
+    assert run.ok, run.tail
+    assert one.nodes[0].name in run.output
+    assert other.nodes[0].name not in run.output
+
+
+@pytest.mark.refuses("inventory-service-split", "inventory-vars-disagree", "controller-requirements")
+def test_a_limit_a_host_of_two_services_and_a_library_that_is_missing_are_refused(pair, tmp_path):
+    left, kept = pair.nodes
+    other = {"vars": {"atlasdb_service_name": "another"}, "hosts": {left.name: None, kept.name: None}}
+    pair.write(lambda everything: everything["children"]["atlasdb_services"]["children"].update(another=other))
+    shared = pair.refused("--limit", "another")
+    said = f"inventory-vars-disagree: atlasdb_service_name of {left.name}, {kept.name} is another by group another"
+    assert any(said in reason and f", and {left.service.name} by " in reason for reason in shared.reasons)
+    pair.write()
+    split = pair.refused("--limit", kept.name)
+    said = f": inventory-service-split: This run leaves out {left.name} of the service {left.service.name}."
+    assert any(said in reason for reason in split.reasons), split.tail
+    (tmp_path / "psycopg.py").write_text("raise ImportError('No module named psycopg')\n")
+    lacking = pair.refused(PYTHONPATH=str(tmp_path))
+    (reason,) = lacking.reasons
+    assert ": controller-requirements: " in reason and "pip install 'psycopg" in reason
+
+
+@pytest.mark.refuses("inventory-vars-invalid")
+def test_an_option_that_only_a_task_behind_the_stop_would_find_unusable_is_refused_by_the_plan(one):
+    """As text, as -e gives it; on the way back its nodes would have stayed down."""
+    (service,), (node,) = one.services, one.nodes
+    wrong = {"timelock_reverse_margin": "10M", "timelock_window_limit": "5m", "timelock_max_proof_age": "nan"}
+    given = [part for name, value in wrong.items() for part in ("-e", f"{name}={value}")]
+    (reason,) = one.refused(*given).reasons
+    assert reason.startswith(f"{service.name}: inventory-vars-invalid: {node.name}: timelock_max_proof_age is ")
+    assert all(f"{name} is {value!r}, which is not " in reason for name, value in wrong.items()), reason
+    whole = one.refused("-e", "timelock_timeout=30s")
+    assert set(whole.codes) == {"inventory-vars-invalid"}, whole.tail
+
+
+@pytest.mark.refuses("migration-unsuitable")
+def test_a_client_whose_own_migration_does_nothing_is_refused_by_the_plan(one):
+    one.set(timelock_migration="automated", atlasdb_version="0.250.0")
+    run = one.refused()
+    assert [reason.split(": ")[1] for reason in run.reasons] == ["migration-unsuitable"], run.tail
+
+
+@pytest.mark.refuses("timelock-unreachable")
+def test_a_timelock_without_quorum_is_refused_by_the_plan(lab, one):
+    one.set(timelock_timeout=3)
+    killed = lab.timelock.lose_quorum()
+    try:
+        run = one.refused()
+    finally:
+        for node in killed:
+            lab.timelock.start_node(node)
+    assert [reason.split(": ")[1] for reason in run.reasons] == ["timelock-unreachable"], run.tail
+
+
+@pytest.mark.skipif(not MAY_MOUNT, reason="another boot can be mounted with CAP_SYS_ADMIN only")
+@pytest.mark.refuses("delegate-elsewhere")
+def test_no_service_is_begun_by_way_of_another_machine_and_status_can_look_from_there(one, tmp_path):
+    """timelock_delegate is a machine of its own, as its boot says, that has all that the modules need."""
+    _delegate_to_another_machine(one, tmp_path)
+    run = one.refused()
+    assert [reason.partition(":")[0] for reason in run.reasons] == ["delegate-elsewhere"], run.tail
+    status = one.play("status.yml")
+    assert status.ok, status.tail
+    (row,) = [line for line in status.said() if line.startswith(f"{one.services[0].name} ")]
+    assert " embedded " in row and row.endswith(" playbooks/migrate.yml")
+
+
+def _delegate_to_another_machine(services: Fleet, folder: Path) -> None:
+    boot_id, ssh = folder / "boot_id", folder / "ssh"
+    boot_id.write_text("5f0c9a52-6d2c-4a38-9b59-3a2f5f9a7c11\n")
+    ssh.write_text(SSH.format(boot_id=boot_id))
+    ssh.chmod(0o755)
+
+    def change(everything: dict) -> None:
+        everything["hosts"] = {
+            "elsewhere": {
+                "ansible_connection": "ssh", "ansible_ssh_executable": str(ssh), "ansible_ssh_retries": 0,
+                "ansible_python_interpreter": sys.executable,
+            }
+        }  # fmt: skip
+        everything["vars"]["timelock_delegate"] = "elsewhere"
+
+    services.write(change)

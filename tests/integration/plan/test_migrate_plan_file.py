@@ -1,0 +1,218 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A plan that somebody reads and keeps is applied later: to services that are as they were, and to no others."""
+
+from __future__ import annotations
+
+import json
+import os
+from types import SimpleNamespace
+
+import pytest
+
+from lab import by_hand, playbooks, ports
+from lab.service import Service
+from support.fleet import fleet, lab
+
+__all__ = ["lab"]
+
+EDITED = "\n# changed after the plan\n"
+
+
+def _template(service: Service) -> str:
+    """The service's own template for its configuration: with TimeLock, and otherwise as it is."""
+    text = service.nodes[0].config_path.read_text()
+    text = text.replace("atlasdb:\n", 'atlasdb:\n  namespace: "{{ atlasdb_service_name }}"\n  timelock: {}\n', 1)
+    servers = "  timelockRuntime:\n    serversList:\n      servers: {{ timelock_server_urls | to_json }}\n"
+    ssl = "      sslConfiguration: {{ timelock_client_ssl | to_json }}\n"
+    text = text.replace("atlasdb-runtime:\n", f"atlasdb-runtime:\n{servers}{ssl}", 1)
+    return f"{text}# {{{{ inventory_hostname }}}} has this from a template\n"
+
+
+def _all_become(everything: dict) -> None:
+    """All hosts but the lab's nodes, by a program that is not there."""
+    everything["vars"] |= {
+        "ansible_become": True, "ansible_become_user": "nobody", "ansible_become_exe": "/nonexistent/sudo",
+    }  # fmt: skip
+    everything["children"]["atlasdb_services"]["vars"]["ansible_become"] = False
+
+
+@pytest.fixture(scope="module")
+def story(lab, tmp_path_factory):
+    """Of four planned services something is wrong with each when the plan is applied, then with two, then with none."""
+    folder = tmp_path_factory.mktemp("plans")
+    with fleet(lab, folder / "fleet", 1, 1, 1, 1, rate=3) as services:
+        plain, templated, blind, late = services.services
+        told = SimpleNamespace(fleet=services, plain=plain, templated=templated, blind=blind, late=late)
+        template = folder / "install.yml.j2"
+        right = _template(templated)
+        template.write_text(right)
+
+        def inventory(*changes) -> None:
+            def change(everything: dict) -> None:
+                everything["vars"]["timelock_waves"] = [len(services.services)]
+                everything["vars"]["timelock_server_urls"] = [f"{url}/" for url in lab.timelock.urls]
+                group = everything["children"]["atlasdb_services"]["children"][templated.name]
+                group["vars"]["atlasdb_config_template"] = str(template)
+                # Each is a list, and its one value is as good.
+                group["vars"]["timelock_ignore_sessions"] = {"user": "monitor", "application": ""}
+                group["hosts"][templated.nodes[0].name]["atlasdb_service_ports"] = templated.nodes[0].port
+                for each in changes:
+                    each(everything)
+
+            services.write(change)
+
+        def blinded(everything: dict) -> None:
+            group = everything["children"]["atlasdb_services"]["children"][blind.name]
+            group["hosts"][blind.nodes[0].name]["atlasdb_service_ports"] = [ports.free_port()]
+
+        services.rest()
+        told.file = folder / "plan.json"
+        here = os.path.relpath(told.file, playbooks.ROOT)
+        applying = ("-e", f"timelock_plan_file={here}")
+        told.missing = services.play("migrate.yml", *applying)
+        inventory(_all_become)
+        told.planned = services.play("plan.yml", *applying)
+        told.status_file = folder / "status.json"
+        told.status = services.play("status.yml", "-e", f"timelock_status_file={told.status_file}")
+
+        inventory(blinded)
+        before = plain.nodes[0].config_path.read_text()
+        plain.nodes[0].config_path.write_text(before + EDITED)
+        template.write_text(right.replace("timelock_server_urls", "timelock_server_urls[:1]"))
+        store = by_hand.store(lab, late.name)
+        told.bound = store.bound()
+        store.write_bound(told.bound - 1)
+        told.refused = services.refused(*applying)
+        told.internal = services.refused("--limit", plain.name, "-e", "timelock_namespace=another")
+        plain.nodes[0].config_path.write_text(before)
+        template.write_text(right)
+        store.write_bound(told.bound)
+
+        services.load(3)
+        # Hours away from the nodes' clock, if either side took the other's zone for its own.
+        options = (*applying, "-e", "timelock_skip_refused=true", "-e", "timelock_window_limit=600")
+        run = services.begin("migrate.yml", *options, breakpoints=("begin-prepare",), TZ="America/New_York")
+        try:
+            run.wait_at("begin-prepare")
+            text = late.nodes[0].config_path.read_text()
+            late.nodes[0].config_path.write_text(text + EDITED)
+            told.process, told.before = late.nodes[0].process(), services.look_at(late)
+            run.go_on("begin-prepare")
+            told.applied = run.wait()
+        finally:
+            run.kill()
+        told.process_after, told.after = late.nodes[0].process(), services.look_at(late)
+        told.modes = services.modes()
+        late.nodes[0].config_path.write_text(text)
+
+        inventory()
+        (folder / "file").write_text("no folder")
+        unwritable = ("-e", f"timelock_report_dir={folder / 'file' / 'reports'}")
+        told.again = services.play("migrate.yml", *applying, *unwritable)
+        told.settled = {service: services.look_at(service) for service in services.services}
+        told.both = services.play("migrate.yml", "playbooks/reverse.yml")
+        told.settled_then = {service: services.look_at(service) for service in services.services}
+        yield told
+
+
+def _reason(story, service: Service) -> str:
+    (reason,) = [reason for reason in story.refused.reasons if reason.startswith(f"{service.name}: ")]
+    return reason.removeprefix(f"{service.name}: ")
+
+
+def test_a_plan_is_kept_in_a_file_without_a_secret(story):
+    assert story.planned.ok, story.planned.tail
+    assert story.file.stat().st_mode & 0o777 == 0o600
+    text = story.file.read_text()
+    assert {plan["todo"] for plan in json.loads(text)["services"].values()} == {"migrate"}
+    assert not [service for service in story.fleet.services if service.settings.password in text]
+
+
+def test_the_controller_becomes_no_other_user_where_the_inventory_says_so_of_all_hosts(story):
+    assert story.planned.ok and story.status.ok, story.status.tail
+    for file in (story.file, story.status_file):
+        assert list(json.loads(file.read_text())["services"]) == [service.name for service in story.fleet.services]
+
+
+@pytest.mark.refuses("plan-stale", "config-template", "probe-blind")
+def test_a_kept_plan_that_does_not_hold_any_more_is_refused(story):
+    assert not story.missing.ok and "plan-stale: There is no file " in story.missing.output, story.missing.tail
+    changed = _reason(story, story.plain)
+    assert changed.startswith("plan-stale: ") and "the content of its configuration files changed" in changed
+    assert f"its bound is {story.bound - 1}, below {story.bound}" in _reason(story, story.late)
+    node = story.templated.nodes[0].name
+    assert _reason(story, story.templated).startswith(f"config-template: {node}: config-other-timelock: ")
+    assert _reason(story, story.blind).startswith("probe-blind: ")
+
+
+@pytest.mark.refuses("inventory-vars-internal")
+def test_what_a_run_finds_out_is_not_to_be_set(story):
+    (reason,) = story.internal.reasons
+    assert reason.startswith(
+        "inventory-vars-internal: Internal variables are given with -e: timelock_namespace. Remove or rename"
+    ), reason
+
+
+@pytest.mark.refuses("plan-stale")
+def test_a_service_that_changed_since_the_run_showed_its_plan_is_not_begun(story):
+    said = f"{story.late.name}: in step 'prepare': plan-stale: "
+    assert any(line.startswith(said) for line in story.applied.verdict), story.applied.tail
+    assert (story.process_after, story.after) == (story.process, story.before)
+
+
+def test_a_service_that_is_refused_can_be_left_out_and_one_with_a_template_of_its_own_is_moved(story):
+    assert f"{story.blind.name}: left out (probe-blind)" in story.applied.verdict, story.applied.tail
+    said = story.applied.said("Show what would be done")
+    assert said[said.index(f"{story.blind.name} left out:") + 1].startswith(f"{story.blind.name}: probe-blind: ")
+    modes = {service.nodes[0].name: "timelock" for service in (story.plain, story.templated)}
+    modes |= {service.nodes[0].name: "embedded" for service in (story.blind, story.late)}
+    assert story.modes == modes
+    (node,) = story.templated.nodes
+    assert f"# {node.name} has this from a template" in node.config_path.read_text()
+
+
+def test_the_same_plan_moves_the_others_later(story):
+    assert story.again.ok, story.again.tail
+    assert set(story.again.changed) == {service.nodes[0].name for service in (story.blind, story.late)}
+    story.fleet.assert_migrated()
+
+
+def test_a_report_is_no_condition_of_a_run(story):
+    assert "The report could not be written: " in story.again.output, story.again.tail
+
+
+@pytest.mark.refuses("plan-stale")
+def test_of_two_playbooks_in_one_call_the_second_does_nothing(story):
+    """What Ansible remembers of the first would stand for what the second finds."""
+    assert not story.both.ok, story.both.tail
+    assert "plan-stale: Another playbook that changes services ran before this one" in story.both.output
+    assert story.settled_then == story.settled
+
+
+@pytest.mark.refuses("window-too-long")
+def test_a_service_is_put_back_when_its_time_is_used_up_and_what_ansible_is_told_elsewhere_changes_nothing(
+    lab, tmp_path
+):
+    with fleet(lab, tmp_path, 2) as services:
+        (service,) = services.services
+        config = {
+            "ANSIBLE_STRATEGY": "free",
+            "ANSIBLE_ANY_ERRORS_FATAL": "1",
+            "ANSIBLE_TASK_TIMEOUT": "1",
+            "ANSIBLE_ENABLE_TASK_DEBUGGER": "1",
+            "ANSIBLE_RUN_TAGS": "other",
+            "TZ": "Asia/Tokyo",
+        }
+        urls = ("-e", f"timelock_server_urls={','.join(url.partition('://')[2] for url in lab.timelock.urls)}")
+        before = services.look_at(service)
+        slow = services.play("migrate.yml", *urls, "-e", "timelock_window_limit=0.01", **config)
+        assert not slow.ok and slow.codes == ["window-too-long"], slow.tail
+        assert slow.begun() == ["prepare", "stop", "read"]
+        assert any("put back: the service runs as before" in line for line in slow.verdict), slow.tail
+        assert services.look_at(service) == before
+        services.assert_as_before()
+        done = services.play("migrate.yml", *urls, **config)
+        assert done.ok, done.tail
+        services.assert_migrated()

@@ -1,0 +1,126 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The playbooks refuse a start that is sure to fail while the service still serves. TimeLock speaks TLS here."""
+
+from __future__ import annotations
+
+import json
+import shutil
+from urllib.parse import urlsplit
+
+import pytest
+
+from lab.lab import Lab
+from support.fleet import Fleet, fleet
+from support.host_fleet import host_fleet
+from support.tls_parts import Authority, trust_store, type_keytool_line
+
+
+@pytest.fixture(scope="module")
+def lab(tmp_path_factory):
+    made = Lab.up(tmp_path_factory.mktemp("lab"), [], tls=True)
+    yield made
+    made.down()
+
+
+def _trusting(path: object, **more: object) -> tuple[str, str]:
+    return "-e", json.dumps({"timelock_client_ssl": {"trustStorePath": str(path)}, **more})
+
+
+def _refused(services: Fleet, *arguments: str, **options: object) -> str:
+    services.rest()
+    (reason,) = services.refused(*arguments, **options).reasons
+    services.load()
+    return reason
+
+
+@pytest.mark.refuses("timelock-tls")
+def test_the_advice_on_keytools_default_store_leads_to_a_service_that_serves_with_it(lab, tmp_path):
+    with fleet(lab, tmp_path / "fleet", 1) as services:
+        (node,) = services.nodes
+        default = trust_store(tmp_path / "trust.p12", lab.layout.trust_store)
+        reason = _refused(services, *_trusting(default))
+        assert f"timelock-tls: {node.name} would not start" in reason and "finds no certificate in it" in reason
+        assert "timelock-tls" not in services.play("status.yml", *_trusting(default)).output
+
+        type_keytool_line(reason)
+        mended = tmp_path / "trust.jks"
+        assert f"Set trustStorePath in timelock_client_ssl to {mended}," in reason
+        assert "note:" not in services.migrate(*_trusting(mended)).output
+        services.assert_migrated()
+
+        # A new list leaves the node its own trust store, whatever the inventory names.
+        shutil.copyfile(default, mended)
+        urls = list(lab.settings.timelock_urls)
+        # A list without the leader would be refused for that too.
+        del urls[lab.timelock.leader() - 1]
+        shorter = _trusting(lab.layout.trust_store, timelock_server_urls=urls)
+        reason = _refused(services, *shorter, playbook="server_list.yml", asked=(node.service.name,))
+        assert "timelock-tls" in reason and f"{mended} is PKCS12" in reason
+        back = services.play("reverse.yml", "--check", *_trusting(mended))
+        assert back.ok, back.tail
+
+
+@pytest.mark.long("faults")
+@pytest.mark.refuses("timelock-tls")
+def test_an_authority_that_a_hook_brings_is_refused_until_the_operator_says_so(lab, tmp_path):
+    with fleet(lab, tmp_path / "fleet", 1) as services:
+        store, hook = Authority(tmp_path, "another").path, tmp_path / "bring.yml"
+        hook.write_text(f"- ansible.builtin.copy: {{src: {lab.layout.trust_store}, dest: {store}, mode: '0644'}}\n")
+        assert f"{store} lacks the authority" in _refused(services, *_trusting(store))
+
+        said = {"atlasdb_before_stop_tasks": str(hook), "timelock_reach_unchecked": "the hook brings it"}
+        assert "note: not checked: " in services.migrate(*_trusting(store, **said)).output
+        services.assert_migrated()
+        report, page = services.report()
+        (service,) = report["services"].values()
+        (unchecked,) = [one for one in service["end"]["unchecked"] if "the hook brings it" in one]
+        assert "the route to TimeLock" in unchecked and unchecked in page
+
+
+@pytest.mark.long("faults")
+def test_a_node_that_was_switched_and_never_served_is_judged_by_the_file_that_it_would_get(lab, tmp_path):
+    with fleet(lab, tmp_path / "fleet", 1) as services:
+        wrong, also_wrong = (Authority(tmp_path, name).path for name in ("wrong", "also-wrong"))
+        said = {"timelock_reach_unchecked": "it will be fine", "timelock_reverse_on_failure": False}
+        assert "node-unhealthy" in services.play("migrate.yml", *_trusting(wrong, **said)).codes
+        for store in (wrong, also_wrong):
+            (reason,) = services.play("migrate.yml", *_trusting(store)).reasons
+            assert f"{store} lacks the authority" in reason
+        services.migrate()
+        services.assert_migrated()
+
+
+@pytest.mark.long("faults")
+@pytest.mark.refuses("config-invalid")
+def test_a_file_that_the_services_checker_rejects_stops_no_node_on_the_way_there_or_back(lab, tmp_path):
+    def rejected(playbook: str, checker: str) -> str:
+        before, process = services.look_at(service), node.process()
+        run = services.play(playbook, "-e", json.dumps({"atlasdb_validate_command": checker}))
+        assert not run.ok and "config-invalid" in run.codes and "stop" not in run.begun(), run.tail
+        assert (services.look_at(service), node.process()) == (before, process)
+        return "\n".join(run.verdict)
+
+    with fleet(lab, tmp_path / "fleet", 1) as services:
+        (service,), (node,) = services.services, services.nodes
+        assert "It printed: [timelockRuntime:]" in rejected("migrate.yml", "sh -c '! grep timelockRuntime $0' %s")
+        services.migrate("-e", json.dumps({"atlasdb_validate_command": "grep -q timelock: %s"}))
+        assert "exit status 1" in rejected("reverse.yml", "grep -q timelock: %s")
+        services.assert_migrated()
+
+
+@pytest.mark.long("faults")
+def test_a_node_without_a_route_is_refused_although_the_controller_has_one_and_one_server_is_a_warning(tmp_path):
+    with host_fleet(tmp_path, {"orders": 1}, rate=2) as services:
+        (node,), (first, *others) = services.nodes, services.lab.timelock.urls
+        node.on.forget(urlsplit(first).hostname)
+        planned = services.play("plan.yml")
+        assert planned.ok and f"{node.name} may not get timestamps: at {first}: no connection" in planned.output
+
+        for url in others:
+            node.on.forget(urlsplit(url).hostname)
+        refused = services.play("migrate.yml")
+        (reason,) = refused.reasons
+        assert f"timelock-unreachable: {node.name} would not start" in reason and refused.begun() == []
+        services.assert_as_before()

@@ -1,0 +1,85 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""On a real PostgreSQL: a table that the running service uses is told from one that was left, or copied."""
+
+from __future__ import annotations
+
+import time
+
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.fleet_plan import punch_look
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_info import describe_store
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks import wall_clock_checks
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import (
+    Course,
+    Node,
+    Request,
+    Service,
+    Timelock,
+)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import key_of
+
+from support.stores import opened
+
+__all__ = ["opened"]
+
+MINUTE = 60_000
+
+
+def use(schema: str, bound: int, database, last_minutes_ago: int) -> None:
+    """AtlasDB's two tables in ``schema``, with a timestamp for each of ten minutes."""
+    now = int(time.time() * 1000)
+    database.run(
+        f"CREATE SCHEMA IF NOT EXISTS {schema}",
+        f"CREATE TABLE {schema}._timestamp AS SELECT {bound}::int8 AS last_allocated",
+        f"CREATE TABLE {schema}._punch (row_name bytea, col_name bytea, ts int8, val bytea)",
+    )
+    for minute in range(10):
+        key = key_of(now - (last_minutes_ago + minute) * MINUTE).hex()
+        database.run(f"INSERT INTO {schema}._punch VALUES ('\\x{key}', 't', {bound - 10 - minute}, '')")
+
+
+def weighed(store, check, mode: str = "leader", hours: int = 0) -> list:
+    """What ``check`` says of a node that has been running for a day, with the store as it is read now."""
+    process = {"running": True, "started_at": time.time() - 86400}
+    look = {
+        "config": {"mode": mode, "shared": {"mode": mode}, "version": "0.905.0", "namespace": "orders"},
+        "probe": {"clock": time.time(), "process": process},
+    }
+    nodes = (Node.of({"name": "orders-1", "look": look}),)
+    read = {**describe_store(store), "punches": punch_look(store, nodes, hours)}
+    read["elsewhere"] = store.records_elsewhere(["orders-1"])
+    nothing_asked = Request(**dict.fromkeys(Request.__dataclass_fields__))
+    service = Service("orders", nodes, read, Timelock((), ("orders",), {}), nothing_asked)
+    return check(service, Course("migrate", ("orders-1",), (), True, False, False))
+
+
+def test_a_table_to_which_the_running_service_writes_nothing_is_refused_and_its_own_is_not(empty_database, opened):
+    use("orders", 52_010_001, empty_database, 0)
+    use("public", 1_010_001, empty_database, 60)
+    assert weighed(opened(empty_database.kvs), wall_clock_checks.uses_this_store) == []
+    (refusal,) = weighed(opened({**empty_database.kvs, "search_path": "public"}), wall_clock_checks.uses_this_store)
+    assert refusal.code == "probe-blind" and "the table public._timestamp the last one is of" in refusal.found
+
+
+def test_a_service_that_was_moved_by_another_table_is_found_by_its_record_and_by_timestamps_that_fell(
+    empty_database, opened
+):
+    """As a run left it that took the first table of its own login for the service's."""
+    use("orders", 52_010_001, empty_database, 20)
+    use("public", 1_010_001, empty_database, 60)
+    wrong = opened({**empty_database.kvs, "search_path": "public"})
+    record = wrong.take_lock({"run_id": "of-before"}, "orders", None)
+    guard = Guard("of-before", record.epoch)
+    wrong.invalidate(1_010_001, guard)
+    wrong.note(guard, {"nodes": ["orders-1"], "outcome": "migrated"}, release=True)
+    for minute in range(3):
+        key = key_of(int(time.time() * 1000) - minute * MINUTE).hex()
+        empty_database.run(f"INSERT INTO orders._punch VALUES ('\\x{key}', 't', {1_010_010 - minute}, '')")
+    store = opened(empty_database.kvs)
+    (refusal,) = weighed(store, wall_clock_checks.timestamps_rose, "timelock")
+    assert refusal.code == "timestamps-went-back"
+    assert "wrote down the timestamp 52009991, and at" in refusal.found and "Z 1010010." in refusal.found
+    assert "Run of-before has moved it by another table: public._timestamp is invalidated at 1010001." in refusal.found

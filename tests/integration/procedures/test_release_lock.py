@@ -1,0 +1,55 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The lock of a run that has died is released by repair.yml, and nothing else is done."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.holder import holder_lives
+
+from support.fleet import Fleet, fleet, lab, wait_for
+
+__all__ = ["lab"]
+
+pytestmark = pytest.mark.long("faults")
+
+
+def _record(services: Fleet) -> tuple[int, dict | None, dict]:
+    with services.lab.postgres.connect(services.services[0].name) as session:
+        (row,) = session.execute("SELECT epoch, holder, document FROM atlasdb_timelock.record").fetchall()
+    return row
+
+
+def test_the_lock_of_the_named_run_is_released_once_it_is_dead_and_its_service_stays_unfinished(lab, tmp_path):
+    with fleet(lab, tmp_path, 1, rate=2) as services:
+        run = services.begin("migrate.yml", breakpoints=("begin-fast_forward",))
+        try:
+            run.wait_at("begin-fast_forward")
+            before = epoch, holder, document = _record(services)
+            release = ("repair.yml", "-e", f"timelock_release_lock={holder['run_id']}")
+            alive = services.play(*release)
+        finally:
+            run.kill_with_workers()
+        assert not alive.ok and "that run is still alive" in alive.said()[-1], alive.tail
+        wait_for(lambda: not holder_lives(holder), "the end of the run")
+
+        other = services.play("repair.yml", "-e", "timelock_release_lock=another")
+        assert not other.ok and "not by run another" in other.said()[-1], other.tail
+        checked = services.play(*release, "--check")
+        assert checked.ok and checked.changed and "Would release" in checked.said()[-1], checked.tail
+        assert _record(services) == before
+
+        released = services.play(*release, "--limit", services.services[0].name)
+        assert released.ok and "still unfinished" in released.said()[-1], released.tail
+        by = {"run_id": holder["run_id"], "epoch": epoch}
+        after = (epoch, None, {"numbers": {}, **document, "released": by, "freed": by})
+        assert document["unfinished"] and _record(services) == after
+
+        again = services.play(*release)
+        assert again.ok and not again.changed and _record(services) == after, again.tail
+        row = services.play("status.yml").said("Show where every service is")[1]
+        assert all(words in row for words in (" unfinished", " held ", " free ", "(died, lock released)")), row
+
+        services.migrate()
+        services.assert_migrated()

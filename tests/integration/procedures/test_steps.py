@@ -1,0 +1,546 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What each step of a handover checks: something goes wrong just before the step, which must refuse."""
+
+from __future__ import annotations
+
+from contextlib import closing
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import (
+    BACKUP,
+    INVALID,
+    LIVE,
+    MANUAL,
+    encode,
+)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
+
+from support.steps_here import BLOCK, MARGIN, NODES, WAYS, Run, begun, world
+from support.store_contract import V, take
+
+__all__ = ["world"]
+
+STILL_RUNNING = Refusal("node-still-running", "It is alive.").result()
+
+
+def at(*places: str):
+    """Parameters for each of ``places``, which are "WAY STEP"."""
+    return pytest.mark.parametrize(("way", "step"), [place.split() for place in places])
+
+
+def numbers(world) -> tuple:
+    store = world.store()
+    return store["state"], store["bound"], store["backup"]
+
+
+def assert_refuses(run: Run, step: str, code: str, **more) -> dict:
+    """The step fails with ``code``, gives no node leave to start, and leaves the bound as it is."""
+    run.nodes_work = False
+    before = numbers(run.world)
+    result = run.take(step, **more)
+    assert result.get("code") == code, result
+    assert not result.get("handover") and not result.get("first_handover")
+    assert numbers(run.world) == before
+    return result
+
+
+def once_after(run: Run, module: str, happen) -> None:
+    def after(ran: str) -> None:
+        if ran == module:
+            run.after = lambda _module: None
+            happen()
+
+    run.after = after
+
+
+def on_record(world, *keys: str) -> tuple:
+    return tuple(world.store()["record"].get(key) for key in keys)
+
+
+@pytest.mark.parametrize("way", WAYS)
+def test_each_way_ends_on_record_and_gives_its_lock_back(world, way):
+    run = begun(world, way, None)
+    assert on_record(world, "holder", "unfinished", "own_migration", "epoch") == (None, False, False, run.guard.epoch)
+
+
+@at(
+    "migrate read", "migrate invalidate", "migrate read_back", "automated let_migrate", "reverse quiet_stop",
+    "rename rename_read_back",
+)  # fmt: skip
+def test_a_session_of_another_client_is_found(world, way, step):
+    run = begun(world, way, step)
+    world.connect()
+    assert_refuses(run, step, "kvs-session-open")
+
+
+@pytest.mark.parametrize(
+    ("way", "step", "task"),
+    [
+        ("migrate", "staged", "staged"),
+        *(("migrate", step, "stopped") for step in ("gone", "read", "invalidate")),
+        ("migrate", "restart_first", "started"),
+        ("migrate", "report", "started"),
+        ("automated", "let_migrate", "stopped"),
+        ("automated", "migrated", "started"),
+        ("reverse", "quiet_stop", "stopped"),
+        ("reverse", "reverse_restore", "configured"),
+        ("reverse", "reverse_start_first", "started"),
+        ("reverse", "reverse_start_others", "started"),
+        ("rename", "rename_read_back", "stopped"),
+        *(("new_list", "list_report", task) for task in ("stopped", "started", "sights")),
+        ("rehearse", "as_before", "tried"),
+        ("rehearse", "rehearsal_report", "put_back"),
+    ],
+)
+def test_no_step_follows_a_task_that_has_failed_on_a_node(world, way, step, task):
+    run = begun(world, way, step)
+    run.results[task] = STILL_RUNNING
+    assert_refuses(run, step, "node-still-running")
+
+
+@at(
+    *(f"migrate {step}" for step in ("prepare", "read", "invalidate", "read_back", "report")),
+    *(f"reverse reverse_{step}" for step in ("restore", "raise", "open", "report")),
+    "automated let_migrate", "rename rename_read", "rename rename_read_back", "new_list prepare",
+)  # fmt: skip
+def test_a_run_that_has_lost_its_lock_goes_no_further(world, way, step):
+    run = begun(world, way, step)
+    with closing(open_store(world.kvs)) as store:
+        take(store, "another", run.guard.run_id)
+    assert_refuses(run, step, "operator-lock-lost")
+
+
+@at(
+    *(f"migrate {step}" for step in ("read", "invalidate", "read_back", "report")),
+    "automated let_migrate", "reverse reverse_restore", "reverse reverse_report", "rename rename_read_back",
+)  # fmt: skip
+def test_another_table_than_the_one_that_the_run_began_with_is_refused(world, way, step):
+    run = begun(world, way, step)
+    world.table_id = "second"
+    assert_refuses(run, step, "kvs-identity")
+
+
+@at("migrate read", "migrate invalidate", "automated let_migrate")
+def test_a_service_that_has_been_down_for_too_long_is_not_taken_past_the_point_of_no_return(world, way, step):
+    run = begun(world, way, step)
+    run.known.update(down_since=run.known["down_since"] - 61, window_limit=60)
+    assert_refuses(run, step, "window-too-long")
+
+
+@at("migrate gone", "migrate fast_forward", "reverse quiet_stop", "reverse reverse_start_others")
+@pytest.mark.parametrize("young", [True, False])
+def test_a_step_says_whether_the_nodes_proofs_must_be_taken_again(world, way, step, young):
+    run = begun(world, way, step)
+    run.known["max_proof_age"] = 3000.0 if young else 1e-9
+    assert run.take(step)["young"] is young
+
+
+# Before the stop
+
+
+def test_no_lock_is_taken_for_a_plan_that_is_refused_or_that_another_run_has_overtaken(world):
+    run = Run(world, "migrate")
+    Run(world, "rehearse").until()
+    assert_refuses(run, "lock", "plan-stale")
+    run = Run(world, "migrate")
+    run.plan.update(todo="refused", refusals=[STILL_RUNNING])
+    assert_refuses(run, "lock", "node-still-running")
+    assert on_record(world, "holder") == (None,)
+
+
+def test_no_lock_is_taken_while_a_session_that_the_plan_has_found_stays(world):
+    world.connect()
+    run = Run(world, "migrate")
+    run.plan.update(in_the_way={"sessions": list(world.sessions)})
+    assert_refuses(run, "lock", "kvs-session-open")
+
+
+def test_the_intent_is_on_record_before_timelock_hears_of_the_namespace(world):
+    run = begun(world, "migrate", "prepare")
+    heard = []
+    once_after(run, "handover_record", lambda: heard.append(list(world.counters)))
+    run.take("prepare")
+    assert (heard, list(world.counters)) == ([[]], ["orders"])
+    assert on_record(world, "unfinished", "namespace", "nodes") == (True, "orders", NODES)
+
+
+def test_a_rehearsal_asks_timelock_nothing_and_claims_no_namespace(world):
+    Run(world, "rehearse").until()
+    assert not world.counters and on_record(world, "namespace") == (None,)
+
+
+def test_a_rename_tries_its_new_namespace_before_any_node_stops(world):
+    begun(world, "rename", "quiet_stop")
+    assert "renamed" in world.counters and on_record(world, "rename_to", "namespace") == ("renamed", "orders")
+
+
+def test_no_migration_begins_on_a_rollback_that_has_not_ended(world):
+    rollback = begun(world, "reverse", "quiet_stop")
+    run = Run(world, "migrate")
+    run.known["take_over"] = rollback.guard.run_id
+    assert_refuses(run.until("prepare"), "prepare", "reverse-unfinished")
+
+
+@pytest.mark.parametrize(
+    ("way", "step", "code"),
+    [
+        ("migrate", "read_back", "timelock-behind"),
+        ("automated", "let_migrate", "timelock-behind"),
+        ("reverse", "prepare", "timelock-behind-backup"),
+        ("new_list", "prepare", "timelock-behind-backup"),
+        ("rename", "rename_read_back", "timelock-behind"),
+    ],
+)
+def test_a_timelock_that_has_lost_its_data_is_found(world, way, step, code):
+    run = begun(world, way, step)
+    world.counters.clear()
+    assert_refuses(run, step, code)
+
+
+# From the stop to the start
+
+
+def test_ts_is_on_record_unless_a_client_has_written_down_more(world):
+    run = begun(world, "migrate", "read")
+    assert run.take("read")["ts"] == on_record(world, "numbers")[0]["bound"] == str(V)
+    world.punch(V + 1)
+    assert_refuses(run, "read", "bound-contradicted")
+
+
+def test_timelock_must_be_above_what_nodes_on_it_have_written_down(world):
+    world.punch(V + BLOCK)
+    run = Run(world, "migrate")
+    run.plan["embedded"] = NODES[1:]
+    assert_refuses(run.until("fast_forward"), "fast_forward", "bound-contradicted")
+
+
+@at("migrate invalidate", "automated let_migrate")
+def test_a_block_that_a_client_has_taken_since_ts_was_read_is_found(world, way, step):
+    run = begun(world, way, step)
+    world.take_block()
+    assert_refuses(run, step, "bound-moved")
+
+
+@at("migrate read_back", "rename rename_read_back")
+def test_a_store_that_is_active_again_is_found(world, way, step):
+    run = begun(world, way, step)
+    with closing(open_store(world.kvs)) as store:
+        store.restore(0, run.guard)
+    assert_refuses(run, step, "store-reactivated")
+
+
+@pytest.mark.parametrize(
+    ("way", "step", "code"),
+    [
+        ("migrate", "restart_first", "node-not-on-timelock"),
+        ("automated", "migrated", "node-not-on-timelock"),
+        ("reverse", "reverse_start_first", "node-unhealthy"),
+    ],
+)
+def test_a_run_goes_no_further_unless_its_first_nodes_take_timestamps(world, way, step, code):
+    assert_refuses(begun(world, way, step), step, code)
+
+
+def test_a_hook_that_fails_on_the_first_node_keeps_no_other_down_and_fails_the_last_step(world):
+    run = begun(world, "migrate", "restart_first")
+    run.results["started"] = {"after_start": "The balancer says no."}
+    assert not run.take("restart_first").get("failed")
+    del run.results["started"]
+    assert "on n1: The balancer says no" in assert_refuses(run, "report", "hook-failed")["found"]
+    assert on_record(world, "unfinished") == (True,)
+
+
+def test_nor_does_a_first_node_that_is_lost(world):
+    run = begun(world, "migrate", "restart_first")
+    assert not run.take("restart_first", started=[{"unreachable": True}]).get("failed")
+    assert assert_refuses(run, "report", "node-lost")["step"] == "restart_first"
+
+
+def test_a_client_that_may_migrate_itself_is_on_record_and_its_invalidation_is_waited_for(world):
+    run = begun(world, "automated", "migrated")
+    assert run.given["read_back"]["first_handover"]["ts"] == str(V)
+    assert run.take("put_back", failure={"step": "own_migration"})["way"] == "itself"
+    run.nodes_work = False
+    world.take_timestamp("orders")
+    once_after(run, "timestamp_info", lambda: open_store(world.kvs).invalidate(V, run.guard))
+    assert run.take("migrated")["store"]["state"] == "invalidated"
+    assert any(arguments.get("await_standbys") for _module, arguments in run.asked)
+
+
+def test_a_fence_is_put_up_only_with_the_proofs_of_all_nodes_and_is_taken_down(world, monkeypatch):
+    run = begun(world, "migrate", "read")
+    run.plan["fence"] = {"old": "orders", "new": "orders_2"}
+    monkeypatch.setattr(world, "do", lambda _module, **_arguments: {})
+    for step, state, proofs in (("shut_out", "disabled", 2 * len(NODES)), ("let_in", "enabled", 0)):
+        run.take(step)
+        ((module, asked),) = run.asked
+        assert (module, asked["login"], asked["state"]) == ("kvs_login", "orders", state)
+        assert len(asked.get("node_proofs", ())) == proofs
+    monkeypatch.setattr(world, "do", lambda _module, **_arguments: Refusal("fence-open", "A session stays.").result())
+    assert run.take("shut_out").get("code") == "fence-open"
+
+
+@pytest.mark.parametrize(("fenced", "kind"), [(False, "store"), (True, "store"), (False, "hosts")])
+def test_the_nodes_are_told_if_a_fence_or_a_check_on_the_stores_hosts_follows_their_stop(world, fenced, kind):
+    run = begun(world, "migrate", "prepare")
+    run.known.update(fenced=fenced, view={"kind": kind})
+    assert run.take("prepare")["parts"]["n1"]["watches_store"] is (fenced or kind == "hosts")
+
+
+def test_the_sessions_are_checked_where_the_plan_has_seen_them(world):
+    run = begun(world, "migrate", "read_back")
+    run.plan["view"] = {"kind": "hosts", "pooler": {"ports": {"pooler-1": [6432]}, "idle": []}}
+    assert "pooler-1" in assert_refuses(run, "read_back", "proof-missing")["found"]
+
+
+def test_a_reason_that_is_given_for_missing_proofs_excuses_no_timestamp_above_ts(world):
+    run = begun(world, "migrate", "invalidate")
+    run.known["accept_unproven"] = "CHG-1"
+    world.punch(V + 1)
+    assert_refuses(run, "invalidate", "bound-contradicted")
+
+
+def test_a_repair_brings_a_backup_from_the_wrong_place_to_its_place(world):
+    world.rows.cells = {LIVE: INVALID, MANUAL: encode(V)}
+    run = Run(world, "migrate")
+    run.plan["repairing"] = "backup"
+    run.until()
+    assert world.rows.cells[BACKUP] == encode(V)
+
+
+# Leaving a namespace
+
+
+@at("reverse quiet_stop", "reverse reverse_restore", "rename rename_read", "rename rename_read_back")
+def test_a_timestamp_that_somebody_takes_of_the_namespace_that_is_left_is_found(world, way, step):
+    run = begun(world, way, step)
+    if step == "quiet_stop":
+        once_after(run, "timelock_info", lambda: world.take_timestamp("orders"))
+    else:
+        world.take_timestamp("orders")
+    assert_refuses(run, step, "timelock-not-quiet")
+
+
+@at("reverse quiet_stop", "reverse reverse_restore", "rename rename_read")
+def test_an_idle_client_that_the_store_may_not_show_is_found_by_what_it_writes_down(world, way, step):
+    run = begun(world, way, "quiet_stop")
+    run.known["may_miss_clients"] = True
+    once_after(run.until(step), "timestamp_info" if step == "quiet_stop" else "timelock_info", lambda: world.punch(V))
+    assert_refuses(run, step, "timelock-not-quiet")
+
+
+def test_the_whole_quiet_period_passes_before_any_node_is_configured(world):
+    run = begun(world, "reverse", "quiet_stop")
+    run.known["quiet_wait"] = 70.0
+    run.take("quiet_stop")
+    assert run.asked[-1][1]["quiet_seconds"] == 70.0
+
+
+@pytest.mark.parametrize(
+    ("way", "step", "code"),
+    [("reverse", "reverse_restore", "reverse-timelock-lost"), ("rename", "rename_read", "timelock-behind-backup")],
+)
+def test_the_last_timestamp_of_a_namespace_must_be_above_all_that_clients_have_written_down(world, way, step, code):
+    run = begun(world, way, step)
+    world.punch(V + BLOCK)
+    run.plan["corroboration"] = world.store()["corroboration"]
+    assert_refuses(run, step, code)
+
+
+def test_a_live_bound_is_guarded_until_all_serve_and_is_raised_once_if_timelock_comes_near(world):
+    run = begun(world, "reverse", "reverse_raise")
+    assert world.store()["guarded"]
+    world.counters["orders"] += MARGIN
+    assert int(run.take("reverse_raise")["bound"]) == world.counters["orders"] + MARGIN == world.store()["bound"]
+    assert world.store()["guarded"]
+    world.counters["orders"] += MARGIN
+    once_after(run, "timestamp_restore", lambda: take(open_store(world.kvs), "another", run.guard.run_id))
+    assert run.take("reverse_raise").get("code") == "operator-lock-lost"
+
+
+def test_a_rollback_waits_for_the_first_block_of_a_slow_node(world):
+    run = begun(world, "reverse", "reverse_start_first")
+    run.nodes_work = False
+    once_after(run, "timestamp_info", world.take_block)
+    assert not run.take("reverse_start_first").get("failed")
+
+
+def test_a_block_counts_that_nodes_have_taken_before_the_bound_was_read_back(world):
+    run = begun(world, "reverse", "reverse_raise")
+    world.take_block()
+    run.nodes_work = False
+    assert not run.until("reverse_start_first").take("reverse_start_first").get("failed")
+
+
+def test_a_rollback_that_goes_on_leaves_the_bound_and_waits_for_the_standbys(world):
+    run = begun(world, "reverse", "reverse_restore")
+    run.plan["live"] = True
+    assert not run.take("reverse_restore")["changed"] and run.asked[-1][1]["await_standbys"]
+
+
+def test_without_timelock_the_bound_goes_above_the_number_that_was_named(world):
+    run = begun(world, "reverse", "lock")
+    run.plan["highest_issued"] = str(V + BLOCK)
+    world.counters.clear()
+    assert run.until().given["restored"]["bound"] == V + BLOCK + MARGIN and not world.counters
+
+
+# Turns, and the end of a rehearsal
+
+
+def test_another_list_must_have_a_server_that_the_nodes_use(world):
+    run = begun(world, "new_list", "prepare")
+    run.plan["used_servers"] = {"n1": ["http://another:1"]}
+    assert_refuses(run, "prepare", "config-other-timelock")
+
+
+@at("new_list turn", "new_list list_report", "rehearse rehearsal_report")
+def test_no_turn_is_given_and_no_rolling_restart_ends_beside_a_node_that_does_not_serve(world, way, step):
+    run = begun(world, way, step)
+    run.plan["rehearsal"] = "rolling" if way == "rehearse" else None
+    run.results["sights"] = {"serves": False, "state": "dead"}
+    assert_refuses(run, step, "node-unhealthy")
+
+
+def test_a_rehearsal_starts_no_node_on_a_store_that_was_invalidated_meanwhile(world):
+    run = begun(world, "rehearse", "as_before")
+    open_store(world.kvs).invalidate(V, run.guard)
+    assert not assert_refuses(run, "as_before", "bound-moved").get("nodes")
+
+
+def test_a_rehearsal_finds_a_start_that_writes_the_file(world):
+    run = begun(world, "rehearse", "rehearsal_report")
+    run.results["put_back"] = {"seconds": 1, "rewritten": [{"path": "install.yml"}]}
+    assert_refuses(run, "rehearsal_report", "config-rewritten")
+
+
+# After a failure
+
+
+@pytest.mark.parametrize("fate_unknown", [False, True])
+def test_nodes_are_put_back_after_a_lost_invalidation_only_on_a_bound_that_it_cannot_match(world, fate_unknown):
+    run = begun(world, "migrate", "invalidate")
+    chosen = run.take("put_back", failure={"step": "invalidate", "fate_unknown": fate_unknown})
+    assert (chosen["way"], chosen["nodes"], world.store()["bound"] > V) == ("back", NODES, fate_unknown)
+
+
+def test_an_invalidation_that_overtakes_the_raise_is_not_undone_and_the_nodes_stay_held(world):
+    run = begun(world, "migrate", "invalidate")
+    once_after(run, "timestamp_info", lambda: open_store(world.kvs).invalidate(V, run.guard))
+    chosen = run.take("put_back", failure={"step": "invalidate", "fate_unknown": True})
+    assert (chosen["way"], chosen["nodes"], numbers(world)) == ("unknown", [], ("invalidated", None, V))
+
+
+def test_the_run_invalidates_in_the_place_of_a_client_that_has_not_and_gives_its_lock_back(world):
+    run = begun(world, "automated", "migrated")
+    run.known.update(down_since=0.0, window_limit=60)
+    assert run.take("give_up")["changed"] and numbers(world) == ("invalidated", None, V)
+    run.take("unlock")
+    assert on_record(world, "holder", "unfinished") == (None, True)
+
+
+@pytest.mark.parametrize(
+    ("wanted", "step", "has_served", "turns_back"),
+    [
+        (True, "restart_first", False, True),
+        (False, "restart_first", False, False),
+        (True, "read_back", False, False),
+        (True, "restart_first", True, False),
+    ],
+)
+def test_a_run_rolls_back_by_itself_only_after_a_first_start_of_a_service_that_has_never_served(
+    world, wanted, step, has_served, turns_back
+):
+    run = begun(world, "migrate", "restart_first")
+    run.known["reverse_on_failure"], run.plan["has_served"] = wanted, has_served
+    chosen = run.take("put_back", failure={"step": step, "code": "node-not-on-timelock"})
+    assert (chosen["way"], chosen["nodes"], chosen["turns_back"]) == ("forward", [], turns_back)
+
+
+@pytest.mark.parametrize(("has_served", "turns_back"), [(False, True), (True, False)])
+def test_it_does_so_too_if_timelock_goes_away_before_that_start(world, has_served, turns_back):
+    run = begun(world, "migrate", "read_back")
+    run.known["reverse_on_failure"], run.plan["has_served"] = True, has_served
+    chosen = run.take("put_back", failure={"step": "read_back", "code": "timelock-unreachable"})
+    assert (chosen["way"], chosen["turns_back"]) == ("forward", turns_back)
+
+
+@pytest.mark.parametrize(
+    ("node", "code"),
+    [
+        ({"up_for": 30}, None),
+        ({"up_for": 3}, "node-unhealthy"),
+        ({"state": "down"}, "node-unhealthy"),
+        (None, "node-lost"),
+    ],
+)
+def test_no_second_wave_begins_unless_every_node_of_the_first_has_stayed_up(world, node, code):
+    run = Run(world, "migrate")
+    run.known["steady_seconds"] = 30
+    last = {"node": {"state": "serving", **node}} if node else {"unreachable": True}
+    assert run.take("steady", sights=[{"node": {"state": "serving"}}, last]).get("code") == code
+
+
+def test_a_run_that_has_lost_its_lock_does_not_roll_back_and_says_so(world):
+    run = begun(world, "migrate", "restart_first")
+    take(open_store(world.kvs), "another", run.guard.run_id)
+    left = run.take("leave", chosen={"way": "forward", "turns_back": True})
+    assert (left["code"], left["turns_back"], left.get("failed")) == ("operator-lock-lost", False, None)
+
+
+@pytest.mark.parametrize(("mode", "nodes"), [("held", NODES[:1]), ("embedded", NODES)])
+def test_a_failed_rollback_starts_no_held_node_with_its_embedded_file(world, mode, nodes):
+    run = begun(world, "reverse", "quiet_stop")
+    run.plan.update(embedded=NODES[1:], modes={"n2": mode})
+    run.results["stopped"] = {}
+    assert run.take("put_back", failure={"step": "quiet_stop"})["nodes"] == nodes
+
+
+@pytest.mark.parametrize(
+    ("way", "chosen", "fails", "released"),
+    [
+        ("migrate", "back", None, True),
+        ("migrate", "back", "put_back", False),
+        ("reverse", "as_left", None, False),
+        ("reverse", "untouched", None, False),
+        ("new_list", "back", None, True),
+        ("new_list", "untouched", None, False),
+    ],
+)
+def test_the_lock_is_given_back_only_of_a_service_that_is_as_it_was(world, way, chosen, fails, released):
+    run = begun(world, way, "prepare")
+    run.results[fails] = STILL_RUNNING
+    run.take("leave", chosen={"way": chosen})
+    assert (on_record(world, "holder") == (None,)) is released
+
+
+# On PostgreSQL and the simulator
+
+
+@pytest.mark.parametrize("world", ["in memory", "real"], indirect=True)
+def test_a_service_moves_to_timelock_to_another_namespace_and_back_and_no_timestamp_goes_back(world):
+    run = Run(world, "migrate").until()
+    assert run.given["read_back"]["handover"] == {**vars(run.guard), "namespace": "orders", "ts": str(V)}
+    assert numbers(world) == ("invalidated", None, V)
+    assert on_record(world, "holder", "unfinished", "outcome") == (None, False, "migrated")
+    last = world.take_timestamp("orders")
+    assert last > V
+
+    Run(world, "rename").until()
+    assert on_record(world, "holder", "unfinished", "outcome", "namespace") == (None, False, "renamed", "renamed")
+    assert (renamed := world.take_timestamp("renamed")) > last
+
+    run = Run(world, "reverse", "renamed").until()
+    assert run.given["restored"]["bound"] > renamed + MARGIN
+    assert numbers(world) == ("active", run.given["restored"]["bound"] + BLOCK, None)
+    assert on_record(world, "holder", "unfinished", "outcome") == (None, False, "reversed")
+
+
+@pytest.mark.parametrize("world", ["real"], indirect=True)
+def test_no_node_may_start_while_postgresql_has_a_session_that_came_after_the_invalidation(world):
+    run = begun(world, "migrate", "read_back")
+    world.connect()
+    assert_refuses(run, "read_back", "kvs-session-open")

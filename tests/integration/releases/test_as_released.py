@@ -1,0 +1,144 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Inventories, playbooks and module calls that a release has carried out still work.
+
+`as_released/VERSION` has what that version carried out on these services. Nothing there is ever changed. What belongs
+to one lab comes from the variable `lab`.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+from pathlib import Path
+from urllib.parse import urlsplit
+
+import pytest
+import yaml
+
+from lab import playbooks
+from lab.layout import DEFAULT_VERSION, NodeSettings, ServiceSettings
+from support.fleet import Fleet, Run, lab
+
+__all__ = ["lab"]
+
+NODES = ("orders-1", "orders-2", "users-1")
+
+
+@pytest.fixture(scope="module")
+def services(lab, tmp_path_factory):
+    """orders and users, with embedded timestamps. Each test leaves them so."""
+    *orders, users = (NodeSettings(name, 0) for name in NODES)
+    lab.add([
+        ServiceSettings("orders", "sls", DEFAULT_VERSION, True, orders),
+        ServiceSettings("users", "command", DEFAULT_VERSION, False, [users]),
+    ])  # fmt: skip
+    made = Fleet(lab, tmp_path_factory.mktemp("fleet"), list(lab.services.values()))
+    path = made.nodes[-1].config_path
+    parameters = "      connectionParameters: {application_name: users}\n      dbName:"
+    path.write_text(path.read_text().replace("      dbName:", parameters))
+    made.load(2)
+    made.await_more_timestamps(3)
+    return made
+
+
+class User:
+    """Somebody with the files of ``version`` in ``folder``, and the ``inventory`` among them."""
+
+    def __init__(self, services: Fleet, folder: Path, version: str, inventory: str):
+        shutil.copytree(Path(__file__).with_name("as_released") / version, folder, dirs_exist_ok=True)
+        self.folder, self._inventory = folder, folder / inventory
+        layout = services.lab.layout
+        self._lab = {
+            "python": str(layout.host_python),
+            "trust_store": str(layout.trust_store),
+            "timelock_ports": [urlsplit(url).port for url in services.lab.settings.timelock_urls],
+            "homes": {node.name: str(node.unit) for node in services.nodes},
+            "ports": {node.name: node.port for node in services.nodes},
+            "tasks": str(folder),
+        }
+
+    def play(self, playbook: str, *arguments: str) -> Run:
+        """A playbook in the folder, or else the collection's. It must succeed."""
+        own = self.folder / playbook
+        name = os.path.relpath(own, playbooks.ROOT / "playbooks") if own.exists() else playbook
+        command = playbooks.command(self._inventory, name, "-e", json.dumps({"lab": self._lab}), *arguments)
+        run = Run(self.folder / f"run-{playbook}", command, (), {}).wait()
+        assert run.ok, run.tail
+        return run
+
+
+def assert_hooks_ran(run: Run) -> None:
+    told = run.said("Tell the load balancer")
+    assert sorted(told[:3]) == [f"{node} leaves" for node in NODES], told
+    assert sorted(told[3:]) == [f"{node} joins" for node in NODES], told
+
+
+def test_what_was_written_for_0_1_0_migrates_shows_the_status_and_goes_back(services, tmp_path):
+    user, own = User(services, tmp_path, "0.1.0", "prod/hosts.yml"), ("-e", "timelock_version=0.905.0")
+    run = user.play("site.yml", *own)
+    assert run.said("Say what they found") == ["embedded users, problems: 0, active, sessions: True, servers: 3"]
+    assert_hooks_ran(run)
+    services.assert_migrated()
+    assert {path.suffix for path in tmp_path.glob("prod/timelock-reports/*")} >= {".html", ".json", ".jsonl"}
+
+    user.play("status.yml", *own, "-e", f"timelock_status_file={tmp_path}/status.json")
+    status = json.loads((tmp_path / "status.json").read_text())["services"]
+    assert {name: one["status"]["state"] for name, one in status.items()} == {"orders": "migrated", "users": "migrated"}
+
+    assert_hooks_ran(user.play("own_plays.yml", *own))
+    services.assert_as_before()
+
+
+BACK_SIDE_BY_SIDE = """
+- ansible.builtin.import_playbook: atlasdb.timelock.plan
+  vars: {timelock_direction: reverse, timelock_applied_plan: "", timelock_side_by_side: 2, timelock_waves: [2]}
+- hosts: "{{ (hostvars | default({})).get('localhost', {}).get('timelock_order', []) }}"
+  gather_facts: false
+  vars: {timelock_direction: reverse}
+  vars_files: [hooks.yml]
+  tasks:
+    - ansible.builtin.include_role: {name: atlasdb.timelock.timelock, tasks_from: side_by_side}
+      vars: {atlasdb_before_stop_tasks: "{{ hook }}"}
+"""
+
+
+def test_what_was_written_for_0_2_0_migrates_and_a_role_s_parameters_count_side_by_side(services, tmp_path):
+    user = User(services, tmp_path, "0.2.0", "production")
+    user.play("site.yml")
+    services.assert_migrated()
+    assert list(tmp_path.glob("production/.timelock-reports/*.html"))
+
+    (tmp_path / "back.yml").write_text(BACK_SIDE_BY_SIDE)
+    (tmp_path / "hooks.yml").write_text("hook: '{{ lab.tasks }}/leave.yml'\n")
+    touch = {"path": "{{ lab.tasks }}/{{ inventory_hostname }}.left", "state": "touch"}
+    (tmp_path / "leave.yml").write_text(yaml.safe_dump([{"ansible.builtin.file": touch}]))
+    user.play("back.yml")
+    services.assert_as_before()
+    assert {path.stem for path in tmp_path.glob("*.left")} == set(NODES)
+
+
+def test_the_plan_sees_options_that_only_an_import_sets(services, tmp_path):
+    user = User(services, tmp_path, "0.1.0", "prod/hosts.yml")
+    options = {
+        "atlasdb_service_name": "{{ team }}-{{ inventory_hostname.partition('-')[0] }}",
+        "team": "shop",
+        "timelock_step": "of our own",
+        "timelock_server_address": "localhost",
+        "timelock_port": 1,
+        "timelock_migration": "automated",
+        "timelock_adopt_namespace": True,
+        "atlasdb_restart_seconds": 600,
+        "timelock_waves": [1],
+        "timelock_plan_file": str(tmp_path / "plan.json"),
+    }
+    wrapper = [{"ansible.builtin.import_playbook": "atlasdb.timelock.plan", "vars": options}]
+    (tmp_path / "wrapper.yml").write_text(yaml.safe_dump(wrapper))
+    run = user.play("wrapper.yml", "--limit", "users-1", "-e", "timelock_migration=manual")
+    plan = json.loads((tmp_path / "plan.json").read_text())
+    assert {name: one["migration"] for name, one in plan["services"].items()} == {"shop-users": "manual"}
+    assert plan["servers"] == [url.replace("127.0.0.1", "localhost") for url in services.lab.settings.timelock_urls]
+    assert plan["expected"]["outage_seconds"]["shop-users"] >= 600
+    assert any("note: " in line and "application_name, a key that" in line for line in run.said()), run.tail

@@ -1,0 +1,178 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A procedure, a fault and a moment, drawn from a seed; and how each fault is made, and taken away."""
+
+from __future__ import annotations
+
+import contextlib
+import random
+import threading
+from collections.abc import Callable
+from typing import NamedTuple
+
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import table as steps
+
+from lab.service import Node
+from support import failed_starts
+from support.fleet import Fleet, Run
+from support.window_faults import behind_ssh
+
+
+class Procedure(NamedTuple):
+    playbook: str
+    is_on_timelock: bool = False
+    variables: tuple = ()
+
+
+PROCEDURES = {
+    "migrate": Procedure("migrate.yml"),
+    "automated": Procedure("migrate.yml", variables=(("timelock_migration", "automated"),)),
+    "rehearse": Procedure("rehearse.yml"),
+    "rolling": Procedure("rehearse.yml", variables=(("timelock_rehearse_rolling", True),)),
+    "reverse": Procedure("reverse.yml", True),
+    "rename": Procedure("rename_namespace.yml", True),
+    "new list": Procedure("server_list.yml", True),
+}
+_WEIGHTS = (5, 2, 2, 1, 3, 3, 1)
+
+
+class Scene(NamedTuple):
+    """What a fault can strike. ``node`` is the one that was drawn."""
+
+    services: Fleet
+    node: Node
+    run: Run
+
+    @property
+    def folder(self):
+        return self.services.inventory.parent
+
+
+Undo = Callable[[], object]
+
+
+def node_dies(scene: Scene) -> Undo:
+    with contextlib.suppress(RuntimeError):  # It is down at this moment.
+        scene.node.kill()
+    return lambda: None
+
+
+def _spoilt(nodes: list[Node], spoil: Callable[[Node], None]) -> Undo:
+    for node in nodes:
+        spoil(node)
+    return lambda: [failed_starts.mend(node) for node in nodes]
+
+
+def node_does_not_start(scene: Scene) -> Undo:
+    return _spoilt([scene.node], failed_starts.break_start)
+
+
+def no_node_starts(scene: Scene) -> Undo:
+    return _spoilt(scene.services.nodes, failed_starts.break_start)
+
+
+def no_node_starts_on_timelock(scene: Scene) -> Undo:
+    return _spoilt(scene.services.nodes, failed_starts.fail)
+
+
+def _flagged(scene: Scene, name: str) -> Undo:
+    (scene.folder / name).touch()
+    return (scene.folder / name).unlink
+
+
+def hook_before_stop_fails(scene: Scene) -> Undo:
+    return _flagged(scene, "before_stop.fails")
+
+
+def hook_after_start_fails(scene: Scene) -> Undo:
+    return _flagged(scene, "after_start.fails")
+
+
+def connection_is_lost(scene: Scene) -> Undo:
+    return _flagged(scene, "lost")
+
+
+def store_is_away(scene: Scene) -> Undo:
+    scene.services.lab.postgres.stop()
+    return scene.services.lab.postgres.start
+
+
+def store_restarts(scene: Scene) -> Undo:
+    again = threading.Timer(3, store_is_away(scene))
+    again.start()
+    return again.join
+
+
+def _killed(scene: Scene, servers: list[int]) -> Undo:
+    timelock = scene.services.lab.timelock
+    for index in servers:
+        timelock.kill(index)
+    return lambda: [timelock.start_node(index) for index in servers]
+
+
+def timelock_is_away(scene: Scene) -> Undo:
+    return _killed(scene, [0, 1, 2])
+
+
+def timelock_loses_its_quorum(scene: Scene) -> Undo:
+    return _killed(scene, [0, 1])
+
+
+def controller_is_killed(scene: Scene) -> Undo:
+    scene.run.kill_with_workers()
+    return lambda: None
+
+
+FAULTS = (
+    node_dies, node_does_not_start, no_node_starts, no_node_starts_on_timelock, hook_before_stop_fails,
+    hook_after_start_fails, connection_is_lost, store_is_away, store_restarts, timelock_is_away,
+    timelock_loses_its_quorum, controller_is_killed,
+)  # fmt: skip
+
+
+class Draw(NamedTuple):
+    seed: int
+    procedure: str
+    fault: Callable[[Scene], Undo]
+    moment: str
+    nodes: int
+    node: int
+    """The position of the node that a fault of one node strikes."""
+
+    @classmethod
+    def of(cls, seed: int) -> Draw:
+        chance = random.Random(seed)
+        (procedure,) = chance.choices(list(PROCEDURES), _WEIGHTS)
+        taken = steps.steps_of(procedure)
+        moment = chance.choice([*(f"begin-{step}" for step in taken), f"end-{taken[-1]}"])
+        nodes = 3 if procedure == "rolling" else chance.choice((1, 3, 3))
+        return cls(seed, procedure, FAULTS[seed % len(FAULTS)], moment, nodes, chance.randrange(nodes))
+
+    def __str__(self) -> str:
+        parts = self.seed, self.procedure, self.fault.__name__, self.moment, f"node{self.node + 1}of{self.nodes}"
+        return "-".join(map(str, parts)).replace(" ", "_")
+
+    def write_inventory(self, services: Fleet) -> None:
+        """The inventory with the procedure's options, and with what lets the fault be made."""
+        folder, node = services.inventory.parent, services.nodes[self.node]
+        common = {"timelock_quiet_seconds": 1, "timelock_timeout": 5, "timelock_store_timeout": 6}
+        common |= {"timelock_session_wait": 3, "atlasdb_start_timeout": 15}
+        common.update(PROCEDURES[self.procedure].variables)
+        if self.procedure == "new list":
+            # The same three servers, one of them by another name: whichever leads is on the list.
+            first, *others = services.lab.timelock.urls
+            common["timelock_server_urls"] = [first.replace("127.0.0.1", "localhost"), *others]
+        own = behind_ssh(folder / "lost") if self.fault is connection_is_lost else {}
+        for hook in ("before_stop", "after_start") if self.fault.__name__.startswith("hook") else ():
+            (folder / f"{hook}.yml").write_text(
+                f"- ansible.builtin.fail:\n  when: \"'{folder}/{hook}.fails' is file\"\n"
+            )
+            own[f"atlasdb_{hook}_tasks"] = str(folder / f"{hook}.yml")
+
+        def change(everything: dict) -> None:
+            everything["vars"].update(common)
+            everything["children"]["atlasdb_services"]["children"][node.service.name]["hosts"][node.name].update(own)
+
+        services.write(change)

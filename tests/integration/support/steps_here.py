@@ -1,0 +1,242 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A handover without Ansible: the coordinator's steps with their real modules, and nodes that do as they are told.
+
+Store and TimeLock are PostgreSQL and the simulator, or are in memory, where a whole way takes milliseconds.
+"""
+
+from __future__ import annotations
+
+import importlib
+import time
+from collections import Counter
+from collections.abc import Callable
+from contextlib import closing
+from types import SimpleNamespace
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils import operations
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import MIGRATE, NEW_LIST, RENAME, REVERSE
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import coordinator
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handover_step import handover_step
+from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard, stamp_now
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import store as cassandra
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import LIVE, decode, encode
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import PUNCH_TABLE
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import key_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import cluster
+
+from cassandra_store.test_cassandra_in_memory import Memory
+from lab.timelock.cluster import Cluster
+from support.module_calls import call
+
+NODES = ["n1", "n2"]
+BLOCK, MARGIN = 1_000_000, 1000
+WAYS = {
+    "migrate": "lock prepare staged gone read fast_forward invalidate read_back restart_first report",
+    "automated": "lock prepare read fast_forward let_migrate migrated report",
+    "reverse": "lock prepare quiet_stop reverse_restore reverse_raise reverse_start_first reverse_start_others"
+    " reverse_open reverse_report",
+    "rename": "lock prepare quiet_stop rename_read fast_forward rename_read_back restart_first report",
+    "new_list": "lock prepare turn list_report",
+    "rehearse": "lock prepare read as_before rehearsal_report",
+}
+KEPT_AS = {
+    "lock": "lock", "quiet_stop": "quiet", "read": "read", "rename_read": "read", "fast_forward": "forwarded",
+    "invalidate": "invalidated", "reverse_restore": "restored", "read_back": "read_back", "let_migrate": "read_back",
+    "rename_read_back": "read_back", "reverse_raise": "read_back", "restart_first": "serving", "migrated": "serving",
+    "reverse_start_first": "serving", "reverse_start_others": "serving", "put_back": "chosen",
+}  # fmt: skip
+"""The option by which later steps get what a step has seen."""
+
+
+class World:
+    """A service's store and its TimeLock."""
+
+    kvs: dict
+    timelock: dict
+    session_wait = 0.0
+
+    def do(self, module: str, **arguments) -> dict:
+        return call(importlib.import_module(f"{operations.__name__}.{module}"), **arguments)
+
+    def store(self) -> dict:
+        return self.do("timestamp_info", kvs=self.kvs)
+
+    def take_timestamp(self, namespace: str) -> int:
+        return self.do("timelock_info", namespace=namespace, fresh_timestamp=True, **self.timelock)["fresh_timestamp"]
+
+    def take_block(self) -> None:
+        raise NotImplementedError
+
+    def connect(self) -> None:
+        """A client that nobody has named opens a session."""
+        raise NotImplementedError
+
+
+class Real(World):
+    def __init__(self, database, timelock: Cluster):
+        self.kvs, self.timelock, self._database = database.kvs, {"servers": timelock.urls}, database
+        # A session that was closed is listed for a moment longer.
+        self.session_wait = 60.0
+
+    def take_block(self) -> None:
+        self._database.run(f"UPDATE _timestamp SET last_allocated = last_allocated + {BLOCK}")
+
+    def connect(self) -> None:
+        self._database.session()
+        self.session_wait = 0.0
+
+
+class InMemory(World):
+    """``counters`` has each namespace's last timestamp, and ``punches`` what clients have written down."""
+
+    def __init__(self, monkeypatch):
+        self.rows, self.counters, self.punches, self.sessions, self.table_id = Memory(), Counter(), [], [], "first"
+        self.kvs, self.timelock = {**self.rows.kvs, "hosts": ["memory"]}, {"servers": ["http://memory:1"]}
+        monkeypatch.setattr(cassandra, "CassandraConnection", lambda _kvs: self.rows)
+        monkeypatch.setattr(cluster, "TimeLock", lambda urls, **_options: _TimeLock(self.counters, urls))
+        identity = {"type": "cassandra", **dict.fromkeys(("cluster_name", "partitioner", "keyspace", "table"), "x")}
+        told = {
+            "identity": lambda _store: {**identity, "table_id": self.table_id},
+            "corroboration": lambda _store: [{"source": PUNCH_TABLE, "number": one} for _key, one in self.punches],
+            "rows_at": lambda _store, times, _count: [self.punches for _time in times],
+            "sessions": lambda _store, _ignore: self.sessions,
+            "session_view": lambda _store: {"complete": True},
+            "missing_rights": lambda _store: [],
+            "record_at_risk": lambda _store: None,
+        }
+        for name, method in told.items():
+            monkeypatch.setattr(cassandra.CassandraStore, name, method)
+
+    def take_block(self) -> None:
+        self.rows.cells[LIVE] = encode(decode(self.rows.cells[LIVE]) + BLOCK)
+
+    def connect(self) -> None:
+        self.sessions.append({"user": "stranger", "application": "", "address": "192.0.2.9", "port": 40000})
+
+    def punch(self, timestamp: int) -> None:
+        self.punches.append((key_of(int(time.time() * 1000)), timestamp))
+
+
+class _TimeLock:
+    quorum, requests = 1, 1
+
+    def __init__(self, counters: Counter, urls: list):
+        self._counters, self.urls, self.leader = counters, urls, urls[0]
+
+    def nodes(self) -> list:
+        return [{"url": self.leader, "code": None, "is_leader": True, "clock_ahead": None}]
+
+    def namespaces(self) -> list:
+        return list(self._counters)
+
+    def ping(self, _namespace: str) -> dict:
+        return {"leader": self.leader, "answers": [{"url": self.leader, "leader": self.leader}]}
+
+    def fresh_timestamp(self, namespace: str) -> int:
+        self._counters[namespace] += 1
+        return self._counters[namespace]
+
+    def fast_forward(self, namespace: str, timestamp: int) -> None:
+        self._counters[namespace] = max(self._counters[namespace], timestamp)
+
+
+@pytest.fixture
+def world(request, monkeypatch, tmp_path):
+    """In memory, unless the test's parameter says "real"."""
+    no_waiting = SimpleNamespace(time=time.time, monotonic=time.monotonic, sleep=lambda _seconds: None)
+    monkeypatch.setattr(coordinator, "time", no_waiting)
+    if getattr(request, "param", None) != "real":
+        yield InMemory(monkeypatch)
+        return
+    with Cluster(tmp_path / "timelock", nodes=1) as timelock:
+        yield Real(request.getfixturevalue("database"), timelock)
+
+
+class Run:
+    """One run that takes the service the ``way``. A test changes ``known``, ``plan`` and the nodes' ``results``.
+
+    ``asked`` has the modules of the last step with their arguments. ``after`` is called with each module that has run.
+    """
+
+    def __init__(self, world: World, way: str, namespace: str = "orders"):
+        self.world, self.steps, self.given, self.results, self.asked = world, WAYS[way].split(), {}, {}, []
+        self.after: Callable[[str], object] = lambda _module: None
+        self.nodes_work = True
+        store, new = world.store(), "renamed" if way == "rename" else namespace
+        direction = {"reverse": REVERSE, "rename": RENAME, "new_list": NEW_LIST}.get(way, MIGRATE)
+        self.plan = {
+            **{key: store[key] for key in ("bound", "backup", "identity", "corroboration", "record")},
+            "todo": direction, "store": store["state"], "namespace": new, "nodes": NODES, "nodes_to_stop": NODES,
+            "turns": [NODES[:1], NODES[1:]], "rehearsal": "whole" if way == "rehearse" else None,
+        }  # fmt: skip
+        self.known = {
+            "service": "orders", "nodes": NODES, "run_id": f"to-{way}", "epoch": 0,
+            "direction": direction, "playbook": f"{way}.yml", "timelock": world.timelock, "kvs": world.kvs,
+            "namespace": new, "left_namespace": namespace, "max_proof_age": 3000.0, "margin": str(MARGIN),
+            "view": {"kind": "store"}, "ignore_sessions": [], "other_clients": [], "down_since": time.time(),
+            "all_are_down": True, "all_were_seen": True, "may_miss_clients": False, "quiet_wait": 0.0,
+            "window_limit": 0, "first_nodes": NODES if way == "reverse" else NODES[:1],
+        }  # fmt: skip
+
+    @property
+    def guard(self) -> Guard:
+        return Guard(self.known["run_id"], self.known["epoch"])
+
+    def until(self, step: str | None = None) -> Run:
+        """Take the steps before ``step``, which must succeed."""
+        while self.steps and self.steps[0] != step:
+            result = self.take(self.steps.pop(0))
+            assert not result.get("failed"), result
+        return self
+
+    def take(self, step: str, **more) -> dict:
+        if self.nodes_work:
+            self._let_first_node_work(step)
+        known = {**self.known, "plan": self.plan, "session_wait": self.world.session_wait}
+        self.asked = []
+        options = {"step": step, "known": known, **self._of_nodes(step), **self.given, **more}
+        result = handover_step(options, self._run)
+        assert "exception" not in result, result["exception"]
+        self.given.update({KEPT_AS[step]: result} if step in KEPT_AS else {})
+        if step == "lock" and not result.get("failed"):
+            self.known["epoch"] = result["epoch"]
+        return result
+
+    def _run(self, module: str, arguments: dict, _step: str | None) -> dict:
+        self.asked.append((module, arguments))
+        at_once = {"moved_seconds": 0.0, "quiet_seconds": 0.0} if module == "timelock_info" else {}
+        result = self.world.do(module, **{**arguments, **at_once})
+        self.after(module)
+        return result
+
+    def _let_first_node_work(self, step: str) -> None:
+        if step == "migrated":
+            with closing(open_store(self.world.kvs)) as store:
+                store.invalidate(store.read().bound, self.guard)
+        if step in ("restart_first", "migrated"):
+            self.world.take_timestamp(self.known["namespace"])
+        if step == "reverse_start_first":
+            self.world.take_block()
+
+    def _of_nodes(self, step: str) -> dict:
+        def results(*kinds: str, nodes: list = NODES) -> list:
+            proof = {**vars(self.guard), "seen_before": True, "taken": stamp_now()}
+            return [{"seconds": 1, "proofs": [{**proof, "kind": one, "node": node} for one in kinds]} for node in nodes]
+
+        first, later = step in ("restart_first", "migrated"), step == "report"
+        started = results("serving", nodes=NODES[:1] if first else NODES[1:] if later else NODES)
+        found = {name: results() for name in ("staged", "tried", "put_back")}
+        found.update(stopped=results("hold", "process"), configured=results("configured"))
+        found.update(started=[{}, {}] if step == "put_back" else started, sights=[{"serves": True}] * len(NODES))
+        return {name: [*ones[:-1], self.results.get(name, ones[-1])] for name, ones in found.items()}
+
+
+def begun(world: World, way: str, step: str) -> Run:
+    """A run that has come to ``step``, of a service that was migrated before if the ``way`` needs that."""
+    if way in ("reverse", "rename", "new_list"):
+        Run(world, "migrate").until()
+    return Run(world, way).until(step)
