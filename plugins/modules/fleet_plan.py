@@ -528,8 +528,8 @@ diff_lines:
   elements: str
 """
 
-from ..module_utils.operation import run_module
 from ..module_utils.operations.fleet_plan import ARGUMENT_SPEC, fleet_plan
+from ..module_utils.run.operation import run_module
 
 
 def main():

@@ -327,8 +327,8 @@ other_servers:
   type: bool
 """
 
-from ..module_utils.operation import run_module
 from ..module_utils.procedures.handover_check import ARGUMENT_SPEC, handover_check
+from ..module_utils.run.operation import run_module
 
 
 def main():

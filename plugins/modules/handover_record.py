@@ -164,8 +164,8 @@ do:
   sample: "Wait for that run to end."
 """
 
-from ..module_utils.operation import run_module
 from ..module_utils.operations.handover_record import ARGUMENT_SPEC, RULES, handover_record
+from ..module_utils.run.operation import run_module
 
 
 def main():

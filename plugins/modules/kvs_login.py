@@ -124,8 +124,8 @@ do:
   sample: "Give the collection another login with atlasdb_kvs_overrides."
 """
 
-from ..module_utils.operation import run_module
 from ..module_utils.operations.kvs_login import ARGUMENT_SPEC, kvs_login
+from ..module_utils.run.operation import run_module
 
 
 def main():

@@ -202,8 +202,8 @@ do:
   sample: "Check host, port and TLS of the store, and that it runs."
 """
 
-from ..module_utils.operation import run_module
 from ..module_utils.operations.kvs_sessions_info import ARGUMENT_SPEC, kvs_sessions_info
+from ..module_utils.run.operation import run_module
 
 
 def main():

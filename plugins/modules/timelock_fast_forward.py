@@ -165,8 +165,8 @@ do:
   type: str
 """
 
-from ..module_utils.operation import run_module
 from ..module_utils.operations.timelock_fast_forward import ARGUMENT_SPEC, timelock_fast_forward
+from ..module_utils.run.operation import run_module
 
 
 def main():

@@ -223,8 +223,8 @@ do:
   type: str
 """
 
-from ..module_utils.operation import run_module
 from ..module_utils.operations.timelock_info import ARGUMENT_SPEC, timelock_info
+from ..module_utils.run.operation import run_module
 
 
 def main():

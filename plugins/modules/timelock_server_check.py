@@ -121,8 +121,8 @@ do:
   type: str
 """
 
-from ..module_utils.operation import run_module
 from ..module_utils.operations.timelock_server_check import ARGUMENT_SPEC, timelock_server_check
+from ..module_utils.run.operation import run_module
 
 
 def main():

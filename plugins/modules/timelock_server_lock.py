@@ -86,8 +86,8 @@ do:
   type: str
 """
 
-from ..module_utils.operation import run_module
 from ..module_utils.operations.timelock_server_lock import ARGUMENT_SPEC, timelock_server_lock
+from ..module_utils.run.operation import run_module
 
 
 def main() -> None:

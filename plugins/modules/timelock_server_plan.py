@@ -197,8 +197,8 @@ do:
   type: str
 """
 
-from ..module_utils.operation import run_module
 from ..module_utils.operations.timelock_server_plan import ARGUMENT_SPEC, timelock_server_plan
+from ..module_utils.run.operation import run_module
 
 
 def main():

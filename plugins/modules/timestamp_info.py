@@ -199,8 +199,8 @@ do:
   type: str
 """
 
-from ..module_utils.operation import run_module
 from ..module_utils.operations.timestamp_info import ARGUMENT_SPEC, timestamp_info
+from ..module_utils.run.operation import run_module
 
 
 def main():

@@ -150,8 +150,8 @@ do:
   sample: Find out who has changed it, stop that, and run the playbook again.
 """
 
-from ..module_utils.operation import run_module
 from ..module_utils.operations.timestamp_invalidate import ARGUMENT_SPEC, RULES, timestamp_invalidate
+from ..module_utils.run.operation import run_module
 
 
 def main():

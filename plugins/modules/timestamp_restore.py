@@ -138,8 +138,8 @@ do:
   sample: "Start nothing; look at the TimeLock servers before running again."
 """
 
-from ..module_utils.operation import run_module
 from ..module_utils.operations.timestamp_restore import ARGUMENT_SPEC, timestamp_restore
+from ..module_utils.run.operation import run_module
 
 
 def main():

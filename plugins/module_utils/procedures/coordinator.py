@@ -13,7 +13,7 @@ from typing import Any, Callable, Optional
 
 from ..run.journal import EFFECTS
 from .checks.migration import proofs_of_nodes
-from .records import Given, Known, Result
+from .given import Given, Known, Result
 
 Run = Callable[[str, Result, Optional[str]], Result]
 """Runs a module with its arguments, and returns its result. The third argument is the step that the journal names, if

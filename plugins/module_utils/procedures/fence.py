@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from .checks.migration import are_young
 from .coordinator import Do, prove_gone
-from .records import Given, Known, Seen
+from .given import Given, Known, Seen
 
 
 def gone(do: Do, given: Given, seen: Seen) -> None:

@@ -11,7 +11,7 @@ import time
 from ..planning.node_state import NodeState
 from ..planning.outputs.steadiness import not_all_up
 from .coordinator import Do
-from .records import Given, Seen
+from .given import Given, Seen
 
 
 def watch(do: Do, given: Given, seen: Seen) -> None:

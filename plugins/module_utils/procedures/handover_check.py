@@ -7,12 +7,12 @@
 from __future__ import annotations
 
 from ..timelock.servers import in_order
-from . import failure_messages as failed_service
 from .checks import migration as judgements
 from .checks import rollback as reverse_checks
 from .checks import start_proofs
 from .checks.start_proofs import Evidence
-from .records import Seen, ServicePlan
+from .failure import messages as failed_service
+from .given import Seen, ServicePlan
 
 
 def handover_check(params: dict, check_mode: bool) -> dict:

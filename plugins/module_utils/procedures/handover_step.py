@@ -11,7 +11,7 @@ import traceback
 
 from ..refusal import Refusal
 from .coordinator import STORE_AWAY, Do, Failed, Run
-from .records import OF_NODES, OF_STEPS, Given, Result, Seen
+from .given import OF_NODES, OF_STEPS, Given, Result, Seen
 from .table import TASKS
 
 ARGUMENT_SPEC = {

@@ -27,7 +27,7 @@ from .coordinator import (
     require_free_way,
     write_down,
 )
-from .records import Given, Known, Part, Result, Seen
+from .given import Given, Known, Part, Result, Seen
 
 
 def lock(do: Do, given: Given, seen: Seen) -> None:

@@ -13,7 +13,7 @@ from ..planning.facts import REHEARSED, ROLLING
 from ..refusal import Refusal
 from .checks.migration import proofs_of_nodes, way_by_store
 from .coordinator import Do, down_for, read_store, write_down
-from .records import Given, Result, Seen
+from .given import Given, Result, Seen
 from .rolling import require_all_back
 
 

@@ -17,8 +17,8 @@ from .checks import rollback as reverse_checks
 from .checks import start_proofs
 from .checks.migration import are_young, proofs_of_nodes
 from .coordinator import Do, ask_timelock, await_store, of_run, prove_alone, prove_gone, read_store, write_down
+from .given import Given, Known, Result, Seen
 from .migrate import evidence, see_handed_over
-from .records import Given, Known, Result, Seen
 
 
 def quiet_stop(do: Do, given: Given, seen: Seen) -> None:

@@ -14,7 +14,7 @@ from ..refusal import Refusal
 from ..timelock.servers import in_order
 from .checks.migration import proofs_of_nodes, require_one_cluster, require_timelock_above
 from .coordinator import Do, ask_timelock, write_down
-from .records import Given, Result, Seen
+from .given import Given, Result, Seen
 
 _AGAIN = "No other node was stopped. Run {} again, which begins with the nodes that do not serve."
 

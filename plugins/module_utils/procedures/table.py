@@ -14,12 +14,12 @@ from typing import NamedTuple
 
 from ..planning.checks.client_migration import AUTOMATED
 from ..planning.facts import MIGRATE, MOVES, NEW_LIST, REHEARSE, RENAME, REVERSE, ROLLING
-from . import failure as put_back
 from . import fence, first_wave, migrate, rehearsal, rolling
 from . import rollback as reverse
 from .arguments import ALL, FIRST, LATER, TO_STOP
 from .coordinator import Do
-from .records import Given, Seen
+from .failure import steps as put_back
+from .given import Given, Seen
 
 
 class Task(NamedTuple):

@@ -10,10 +10,10 @@ from contextlib import ExitStack
 
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
 
-from ...module_utils.operation import attempt
 from ...module_utils.printable import printable
 from ...module_utils.refusal import Refusal
 from ...module_utils.route import taking
+from ...module_utils.run.operation import attempt
 from ..supported_core import require_supported_core
 from .reconnecting import Reconnecting
 from .ssh_route import SshWay

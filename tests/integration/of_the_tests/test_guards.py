@@ -557,19 +557,19 @@ GUARDS = {
         "procedures/rolling.py", "require_one_cluster(node, used, fresh)", STEPS, "pass",
     ),
     "a_lost_invalidation_is_made_to_fail_before_nodes_are_put_back": Guard(
-        "procedures/failure.py", "raised = _raise(do, given)", STEPS, "pass",
+        "procedures/failure/steps.py", "raised = _raise(do, given)", STEPS, "pass",
     ),
     "the_raise_after_a_lost_invalidation_takes_none_back": Guard(
-        "procedures/failure.py", "raise_only=True", STEPS, "raise_only=False",
+        "procedures/failure/steps.py", "raise_only=True", STEPS, "raise_only=False",
     ),
     "no_rollback_begins_by_itself_once_a_node_has_served": Guard(
-        "procedures/failure.py", "else plan.has_served", STEPS, "else False",
+        "procedures/failure/steps.py", "else plan.has_served", STEPS, "else False",
     ),
     "a_failed_rename_is_over_only_when_every_node_is_switched": Guard(
-        "procedures/failure.py", " and _all_are_switched(given)", f"{UNITS}/procedures/test_failure.py", "",
+        "procedures/failure/steps.py", " and _all_are_switched(given)", f"{UNITS}/procedures/test_failure.py", "",
     ),
     "a_rename_whose_namespace_does_not_move_is_not_over": Guard(
-        "procedures/failure.py", ' and any(start.get("failed") for start in given.started)',
+        "procedures/failure/steps.py", ' and any(start.get("failed") for start in given.started)',
         f"{UNITS}/procedures/test_failure.py", "",
     ),
     "a_lost_answer_stays_unknown_when_the_store_is_asked_again": Guard(
@@ -580,7 +580,7 @@ GUARDS = {
         f"{UNITS}/procedures/test_arguments.py", "",
     ),
     "a_client_that_did_not_migrate_is_invalidated_for": Guard(
-        "procedures/failure.py", "invalidate(do, given._replace(known=known, forwarded=Seen.of(fresh)), seen)",
+        "procedures/failure/steps.py", "invalidate(do, given._replace(known=known, forwarded=Seen.of(fresh)), seen)",
         STEPS, "pass",
     ),
     "no_node_is_put_back_once_another_may_be_on_timelock": Guard(

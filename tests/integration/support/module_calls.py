@@ -14,9 +14,9 @@ from pathlib import Path
 
 import pytest
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
-from ansible_collections.atlasdb.timelock.plugins.module_utils import operation
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run import operation
 
-COLLECTIONS = Path(operation.__file__).parents[5]
+COLLECTIONS = Path(operation.__file__).parents[6]
 ELSEWHERE = """
 from ansible.plugins.connection.local import Connection as Local
 

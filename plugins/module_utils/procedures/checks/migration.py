@@ -20,8 +20,8 @@ from ...refusal import CODES, Refusal
 from ...stores.bound_changes import another_number, require_in_time
 from ...stores.lock import describe
 from ...timelock.servers import in_common
-from ..failure_messages import hook_undone
-from ..records import Result, Seen, ServicePlan
+from ..failure.messages import hook_undone
+from ..given import Result, Seen, ServicePlan
 from .rollback import require_answer
 from .start_proofs import Evidence, Start, proved
 

@@ -12,7 +12,7 @@ from ...planning.checks.record_checks import of_another_way
 from ...planning.facts import MIGRATE, RENAME
 from ...refusal import Refusal
 from ...stores.lock import describe
-from ..records import Result, Seen, ServicePlan
+from ..given import Result, Seen, ServicePlan
 
 
 def require_answer(result: Result, key: str, code: str) -> None:

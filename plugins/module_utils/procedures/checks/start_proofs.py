@@ -12,7 +12,7 @@ from typing import NamedTuple
 from ...proofs import TAKE_AGAIN, Guard, guard_of, require_offline, require_timelock
 from ...refusal import Refusal
 from ...timelock.cluster import require_quiet
-from ..records import Result, ServicePlan
+from ..given import Result, ServicePlan
 from .rollback import require_above_known
 
 

@@ -9,7 +9,6 @@ from __future__ import annotations
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operation import attempt
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timelock_server_lock import (
     ARGUMENT_SPEC,
     timelock_server_lock,
@@ -18,6 +17,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timelo
     timelock_server_plan,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.holder import holder_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import attempt
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server import lock
 
 ALICE = {"user": "alice", "host": "ops-1", "pid": 7, "since": "2026-11-22T17:03:55Z"}

@@ -7,10 +7,10 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils import proofs
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operation import attempt
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timelock_fast_forward import (
     timelock_fast_forward,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import attempt
 
 IDENTITY = {
     "type": "cassandra",

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import functools
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operation import attempt
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timelock_info import timelock_info
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import attempt
 
 LOST = "lost"
 

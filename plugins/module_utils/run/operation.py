@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .proofs import REASONS, require_reason
-from .refusal import Refusal
+from ..proofs import REASONS, require_reason
+from ..refusal import Refusal
 
 
 def attempt(operation, params: dict, check_mode: bool) -> dict:

@@ -10,10 +10,10 @@ from collections.abc import Iterable, Sequence
 from itertools import zip_longest
 from typing import NamedTuple
 
-from ..planning.facts import WAS_PUT_BACK
-from ..planning.outputs.instructions import remedy
-from ..printable import printable
-from .records import Result
+from ...planning.facts import WAS_PUT_BACK
+from ...planning.outputs.instructions import remedy
+from ...printable import printable
+from ..given import Result
 
 _WORDS = {
     "untouched": "nothing was touched",

@@ -8,15 +8,15 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ..bound import ACTIVE
-from ..planning.facts import MIGRATE, NEW_LIST, RENAME
-from ..planning.procedures.rollback import AWAY
-from . import failure_messages as failed_service
-from .checks.migration import way_by_store
-from .checks.rollback import retreat
-from .coordinator import Do, ask_timelock, of_run, read_store, write_down
-from .migrate import invalidate, record_end
-from .records import Given, Result, Seen
+from ...bound import ACTIVE
+from ...planning.facts import MIGRATE, NEW_LIST, RENAME
+from ...planning.procedures.rollback import AWAY
+from ..checks.migration import way_by_store
+from ..checks.rollback import retreat
+from ..coordinator import Do, ask_timelock, of_run, read_store, write_down
+from ..given import Given, Result, Seen
+from ..migrate import invalidate, record_end
+from . import messages as failed_service
 
 FIRST_STARTS = ("restart_first", "own_migration")
 """The steps of a migration in which the first node starts on TimeLock."""
