@@ -22,7 +22,7 @@ from ..plugin_utils.hooks.rendering import Rendering
 from ..plugin_utils.hooks.task_files import Findings, has_all_variables, runs_hooks, try_task_files
 from ..plugin_utils.inventory.options import refuse_options
 
-preload(["filter.fleet"])
+preload("filter.fleet")
 
 _MEND_HOOK = "Correct that task, or give the node what it needs."
 
@@ -106,13 +106,14 @@ class ActionModule(Rendering, NodeAction):
         if params["ask_leader"] and (local_server := (look["config"] or {}).get("local_server")):
             asked = self.on_node("node_info", {**target, "local_server": local_server}, task_vars)
             look["probe"]["leads"] = bool(asked.get("leads"))
+        config = {key: params[key] for key in CONFIG}
         login = None if leaving else params["new_login"]
         return {
             "changed": False,
             "ports": [int(port) for port in check_type_list(params["service"].get("ports") or [])],
             "unit": params["service"].get("unit") or "",
             "servers": params["timelock"]["servers"] if params["timelock"] else [],
-            "reach": reach_of(params, look, rendered, lambda question: look_at_node(question).get("reach")),
+            "reach": reach_of(params, config, look, rendered, lambda question: look_at_node(question).get("reach")),
             "login_tried": login_tried(look, login, lambda asked: self.on_node("kvs_login_info", asked, task_vars)),
             **look,
         }

@@ -8,14 +8,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ..module_utils.operations.fleet_plan import ARGUMENT_SPEC, fleet_plan
+from ..module_utils.operations.fleet_plan import fleet_plan
 from ..module_utils.planning.checks.kept_plan import parse_plan
 from ..module_utils.planning.outputs.plan_lines import hook_warnings, shown_table
 from ..module_utils.planning.outputs.workflow import JOB, refuse_job
 from ..module_utils.printable import printable
 from ..module_utils.proofs import boot_id
 from ..module_utils.refusal import Refusal
-from ..plugin_utils.actions.journalled import JournalledLook
+from ..module_utils.run.operation import Call
 from ..plugin_utils.actions.operation_action import OperationAction
 from ..plugin_utils.inventory.internal_variables import refuse_internal, refuse_left_in_the_inventory
 from ..plugin_utils.inventory.misspelt_options import misspelt, unknown, warnings_of
@@ -31,10 +31,9 @@ from ..plugin_utils.inventory.task_variables import TaskVariables
 from ..plugin_utils.inventory.variable_places import EXTRA, OF_THE_PLAY, Place, VariablePlaces
 
 
-class ActionModule(JournalledLook, OperationAction):
+class ActionModule(OperationAction):
     """See the module's documentation."""
 
-    argument_spec = ARGUMENT_SPEC
     operation = fleet_plan
 
     def perform(self, task_vars: dict) -> dict:
@@ -79,12 +78,12 @@ class ActionModule(JournalledLook, OperationAction):
     def _value_of(self, value):
         return self._templar.template(value)
 
-    def _on_the_delegate(self, task_vars: dict) -> dict:
+    def _on_the_delegate(self, task_vars: dict, call: Call) -> dict:
         """The plan, refused if it was made on another machine.
 
         An effect there would reject the nodes' proofs as too old or from another boot, with the services already down.
         """
-        result = super()._on_the_delegate(task_vars)
+        result = super()._on_the_delegate(task_vars, call)
         if "services" not in result or (result.get("boot_id") and result["boot_id"] == boot_id()):
             return result
         where = printable(str(self._task.delegate_to or task_vars["inventory_hostname"]))

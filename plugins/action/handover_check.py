@@ -8,14 +8,13 @@ from __future__ import annotations
 
 import time
 
-from ..module_utils.procedures.handover_check import ARGUMENT_SPEC, handover_check
+from ..module_utils.procedures.handover_check import handover_check
 from ..plugin_utils.actions.operation_action import OperationAction
 
 
 class ActionModule(OperationAction):
     """See the module's documentation."""
 
-    argument_spec = ARGUMENT_SPEC
     operation = handover_check
     needs_the_delegate = False
 

@@ -6,13 +6,11 @@
 
 from __future__ import annotations
 
-from ..module_utils.operations.kvs_login import ARGUMENT_SPEC, kvs_login
-from ..plugin_utils.actions.journalled import Journalled
+from ..module_utils.operations.kvs_login import kvs_login
 from ..plugin_utils.actions.operation_action import OperationAction
 
 
-class ActionModule(Journalled, OperationAction):
+class ActionModule(OperationAction):
     """See the module's documentation."""
 
-    argument_spec = ARGUMENT_SPEC
     operation = kvs_login

@@ -6,13 +6,11 @@
 
 from __future__ import annotations
 
-from ..module_utils.operations.kvs_sessions_info import ARGUMENT_SPEC, kvs_sessions_info
-from ..plugin_utils.actions.journalled import JournalledLook
+from ..module_utils.operations.kvs_sessions_info import kvs_sessions_info
 from ..plugin_utils.actions.operation_action import OperationAction
 
 
-class ActionModule(JournalledLook, OperationAction):
+class ActionModule(OperationAction):
     """See the module's documentation."""
 
-    argument_spec = ARGUMENT_SPEC
     operation = kvs_sessions_info

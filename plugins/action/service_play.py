@@ -17,6 +17,7 @@ from ansible.playbook.task import Task
 from ansible.plugins.action import ActionBase
 
 from ..module_utils.planning.outputs.verdict import FAILED, outcome, voice_of
+from ..module_utils.planning.service_plan import ServicePlan
 from ..module_utils.printable import printable
 from ..module_utils.procedures.table import for_role
 from ..modules.service_play import ARGUMENT_SPEC
@@ -24,7 +25,7 @@ from ..plugin_utils.actions.preload import preload
 from ..plugin_utils.inner_play import listen, run_play
 from ..plugin_utils.inventory.task_variables import parameters_of
 
-preload(["action.handover_step"])
+preload("action.handover_step")
 listen()
 
 _AS_AROUND = ("gather_facts", "strategy", "timeout", "debugger", "tags")
@@ -56,14 +57,14 @@ class ActionModule(ActionBase):
 
         An exception is reported as a failure of this service alone. Otherwise it would end the run without a verdict.
         """
-        changed, failure = False, {}
+        service, changed, failure = ServicePlan.of(plan), False, {}
         try:
             changed = self._play(plan, facts["localhost"]["timelock_ways"].get(plan["service"]))
         except Exception as error:
             msg = f"unexpected: {printable(str(error))}"
             failure = {"timelock_failure": {"step": "play", "code": "unexpected", "msg": msg}}
-        voice = {**failure, **voice_of(plan, facts)}
-        if outcome(plan, voice) == FAILED:
+        voice = {**failure, **voice_of(service, facts)}
+        if outcome(service, voice) == FAILED:
             _FAILED[plan["number"]] = 1
         return {"changed": changed, "voice": voice}
 

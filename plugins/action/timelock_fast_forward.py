@@ -5,13 +5,11 @@
 
 from __future__ import annotations
 
-from ..module_utils.operations.timelock_fast_forward import ARGUMENT_SPEC, timelock_fast_forward
-from ..plugin_utils.actions.journalled import Journalled
+from ..module_utils.operations.timelock_fast_forward import timelock_fast_forward
 from ..plugin_utils.actions.operation_action import OperationAction
 
 
-class ActionModule(Journalled, OperationAction):
+class ActionModule(OperationAction):
     """See the module's documentation."""
 
-    argument_spec = ARGUMENT_SPEC
     operation = timelock_fast_forward

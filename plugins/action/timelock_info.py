@@ -5,13 +5,11 @@
 
 from __future__ import annotations
 
-from ..module_utils.operations.timelock_info import ARGUMENT_SPEC, timelock_info
-from ..plugin_utils.actions.journalled import JournalledLook
+from ..module_utils.operations.timelock_info import timelock_info
 from ..plugin_utils.actions.operation_action import OperationAction
 
 
-class ActionModule(JournalledLook, OperationAction):
+class ActionModule(OperationAction):
     """See the module's documentation."""
 
-    argument_spec = ARGUMENT_SPEC
     operation = timelock_info

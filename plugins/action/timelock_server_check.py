@@ -6,13 +6,12 @@
 
 from __future__ import annotations
 
-from ..module_utils.operations.timelock_server_check import ARGUMENT_SPEC, timelock_server_check
+from ..module_utils.operations.timelock_server_check import timelock_server_check
 from ..plugin_utils.actions.operation_action import OperationAction
 
 
 class ActionModule(OperationAction):
     """See the module's documentation."""
 
-    argument_spec = ARGUMENT_SPEC
     operation = timelock_server_check
     needs_the_delegate = False

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from ansible.utils.display import Display
 
-from ..module_utils.operations.timelock_server_plan import ARGUMENT_SPEC, timelock_server_plan
+from ..module_utils.operations.timelock_server_plan import timelock_server_plan
 from ..plugin_utils.actions.operation_action import OperationAction
 from ..plugin_utils.inventory.internal_variables import refuse_internal
 
@@ -16,7 +16,6 @@ from ..plugin_utils.inventory.internal_variables import refuse_internal
 class ActionModule(OperationAction):
     """See the module's documentation."""
 
-    argument_spec = ARGUMENT_SPEC
     operation = timelock_server_plan
     needs_the_delegate = False
 

@@ -6,13 +6,11 @@
 
 from __future__ import annotations
 
-from ..module_utils.operations.timestamp_info import ARGUMENT_SPEC, timestamp_info
-from ..plugin_utils.actions.journalled import JournalledLook
+from ..module_utils.operations.timestamp_info import timestamp_info
 from ..plugin_utils.actions.operation_action import OperationAction
 
 
-class ActionModule(JournalledLook, OperationAction):
+class ActionModule(OperationAction):
     """See the module's documentation."""
 
-    argument_spec = ARGUMENT_SPEC
     operation = timestamp_info

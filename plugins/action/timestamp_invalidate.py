@@ -6,14 +6,11 @@
 
 from __future__ import annotations
 
-from ..module_utils.operations.timestamp_invalidate import ARGUMENT_SPEC, RULES, timestamp_invalidate
-from ..plugin_utils.actions.journalled import Journalled
+from ..module_utils.operations.timestamp_invalidate import timestamp_invalidate
 from ..plugin_utils.actions.operation_action import OperationAction
 
 
-class ActionModule(Journalled, OperationAction):
+class ActionModule(OperationAction):
     """See the module's documentation."""
 
-    argument_spec = ARGUMENT_SPEC
-    rules = RULES
     operation = timestamp_invalidate

@@ -6,13 +6,11 @@
 
 from __future__ import annotations
 
-from ..module_utils.operations.timestamp_restore import ARGUMENT_SPEC, timestamp_restore
-from ..plugin_utils.actions.journalled import Journalled
+from ..module_utils.operations.timestamp_restore import timestamp_restore
 from ..plugin_utils.actions.operation_action import OperationAction
 
 
-class ActionModule(Journalled, OperationAction):
+class ActionModule(OperationAction):
     """See the module's documentation."""
 
-    argument_spec = ARGUMENT_SPEC
     operation = timestamp_restore

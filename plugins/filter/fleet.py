@@ -30,6 +30,7 @@ from ..module_utils.planning import waves
 from ..module_utils.planning.facts import MIGRATE
 from ..module_utils.planning.outputs import document, expected, status, steadiness, verdict
 from ..module_utils.planning.outputs.plan_lines import plan_lines
+from ..module_utils.planning.service_plan import ServicePlan
 from ..module_utils.procedures import arguments as step_arguments
 from ..module_utils.procedures.arguments import host_looks
 from ..module_utils.procedures.table import called_as, for_role, service_ways
@@ -365,7 +366,7 @@ def _reading(plan: dict, hostvars: Mapping) -> dict | None:
 def _voice(service, hostvars):
     """The recorded outcome of a service, from its own play if it had one, else from the run's play."""
     played = hostvars[service["coordinator"]].get("timelock_played")
-    return verdict.voice_of(service, hostvars) if played is None else played.get("voice", {})
+    return verdict.voice_of(ServicePlan.of(service), hostvars) if played is None else played.get("voice", {})
 
 
 def fleet_status(plan):

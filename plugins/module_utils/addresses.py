@@ -2,11 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""IP addresses and TCP endpoints, whatever their spelling."""
+"""Host names, IP addresses and TCP endpoints, whatever their spelling."""
 
 from __future__ import annotations
 
 import ipaddress
+import re
 import socket
 
 
@@ -70,3 +71,22 @@ class Endpoints:
     def __str__(self) -> str:
         ports = ", ".join(str(port) for port in sorted(self._ports))
         return f"port {ports} of {', '.join(self._texts) or 'any host'}"
+
+
+_PATTERN = re.compile(r"[\s,*?\[\]{}]|^[!&~@]")
+"""Characters that make Ansible read a host name as a pattern, which matches several hosts or none."""
+
+
+def unusable_host_names(names: list) -> list:
+    """The host names that a play cannot use or a message cannot print."""
+    return [name for name in names if _is_pattern(name) or not name.isprintable()]
+
+
+def _is_pattern(name: str) -> bool:
+    if ":" not in name:
+        return bool(_PATTERN.search(name))
+    try:
+        ipaddress.ip_address(name)
+    except ValueError:
+        return True
+    return False

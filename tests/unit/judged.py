@@ -10,11 +10,12 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handov
     ARGUMENT_SPEC,
     handover_check,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller
 
 
 def judged(that, options):
     """What handover_check returns for these options and its defaults, besides `changed`."""
     defaults = {name: spec.get("default") for name, spec in ARGUMENT_SPEC.items()}
-    found = handover_check({**defaults, **options, "that": [that]}, False)
+    found = handover_check.__wrapped__(Caller(), **{**defaults, **options, "that": [that]})
     assert found.pop("changed") is False
     return found

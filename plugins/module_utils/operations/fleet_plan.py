@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from dataclasses import asdict
 from functools import lru_cache
+from typing import Any
 
 from ..addresses import split
 from ..arguments import KVS, LOGIN, TIMELOCK
@@ -21,14 +22,14 @@ from ..planning.fleet import plan_fleet
 from ..planning.punches import punch_look
 from ..planning.sessions.route import Asked, followed
 from ..planning.sessions.spare_poolers import Fleet, SparePoolers
-from ..procedures.coordinator import STORE_AWAY
 from ..proofs import boot_id
 from ..refusal import Refusal
 from ..route import taken
 from ..run.holder import holder_gone, is_young
+from ..run.operation import Caller, Result, operation
 from ..stores.clients.pgbouncer import read_console
 from ..stores.clients.sessions import STORE, sessions_of
-from ..stores.interface import Store
+from ..stores.interface import STORE_AWAY, Store
 from ..stores.opening import open_store, trust_in
 from ..timelock.cluster import clocks_ahead, look, open_timelock
 from ..timelock.exchange import require_requests
@@ -104,7 +105,8 @@ ARGUMENT_SPEC = {
 }
 
 
-def fleet_plan(params: dict, check_mode: bool) -> dict:
+@operation(ARGUMENT_SPEC)
+def fleet_plan(caller: Caller, **params: Any) -> Result:
     """The plan of all services at once; see the module's RETURN. Writes nothing, and creates nothing."""
     # Not one of TimeLock's refusals: a TimeLock that nobody could ask must not pass for a lost one.
     require_requests()
@@ -114,7 +116,7 @@ def fleet_plan(params: dict, check_mode: bool) -> dict:
     with ThreadPoolExecutor(STORES_AT_ONCE) as pool:
         views = pool.map(lambda store: _await_store(store, params, timelock["ahead"], fleet), named)
         stores = {store["service"]: view for store, view in zip(named, views)}
-    if (params["fresh_timestamps"] or _is_lost(params)) and not check_mode:
+    if (params["fresh_timestamps"] or _is_lost(params)) and not caller.check_mode:
         timelock["fresh"] = _fresh_timestamps(params, stores, _listed(params, timelock))
     settings = {
         "playing": params["playing"],

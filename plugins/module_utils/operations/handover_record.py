@@ -13,6 +13,7 @@ from ..identity import later_identity
 from ..proofs import Guard
 from ..refusal import Refusal
 from ..run.holder import holder_gone, holder_lives
+from ..run.operation import Caller, Result, operation
 from ..stores.interface import Record, Store
 from ..stores.lock import describe, must_take, next_epoch, noted, released_by, require_guard
 from ..stores.opening import open_store
@@ -33,35 +34,45 @@ ARGUMENT_SPEC = {
 RULES = {"required_if": [("state", "noted", ["epoch"]), ("state", "released", ["epoch"])]}
 
 
-def handover_record(params: dict, check_mode: bool) -> dict:
+@operation(ARGUMENT_SPEC, **RULES)
+def handover_record(
+    caller: Caller,
+    *,
+    kvs: Result,
+    service: str,
+    state: str,
+    run_id: str,
+    epoch: int | None = None,
+    holder: Result | None = None,
+    take_over: str | None = None,
+    obeyed_epoch: int = 0,
+    planned_epoch: int | None = None,
+    changes: Result | None = None,
+    kvs_identity: Result | None = None,
+) -> Result:
     """Bring the record into ``state``; see the module's RETURN.
 
     Raises Refusal: OperatorLocked, ``operator-lock-lost``, ``plan-stale``, ``kvs-denied``, ``kvs-identity``.
     """
-    with closing(open_store(params["kvs"])) as store:
-        if params["kvs_identity"] is not None:
-            later_identity(params["kvs_identity"], store.identity())
+    with closing(open_store(kvs)) as store:
+        if kvs_identity is not None:
+            later_identity(kvs_identity, store.identity())
         before = store.record()
-        if params["state"] == "taken":
-            return _result(before, _take(store, before, params, check_mode))
-        if params["state"] == "freed":
-            return _free(store, before, params["run_id"], check_mode)
-        guard = Guard(params["run_id"], params["epoch"])
-        release = params["state"] == "released"
-        if not check_mode:
-            return _result(before, store.note(guard, params["changes"], release))
+        if state == "taken":
+            holder = {**(holder or {}), "run_id": run_id}
+            if not caller.check_mode:
+                return _result(before, store.take_lock(holder, service, take_over, obeyed_epoch, planned_epoch))
+            if not must_take(before, service, run_id, take_over, planned_epoch):
+                return _result(before, before)
+            return _result(before, Record(next_epoch(before, obeyed_epoch), holder, before.document if before else {}))
+        if state == "freed":
+            return _free(store, before, run_id, caller.check_mode)
+        guard = Guard(run_id, epoch)
+        release = state == "released"
+        if not caller.check_mode:
+            return _result(before, store.note(guard, changes, release))
         require_guard(before, guard)
-        return _result(before, noted(before, guard, params["changes"], release))
-
-
-def _take(store, before: Record | None, params: dict, check_mode: bool) -> Record:
-    holder = {**(params["holder"] or {}), "run_id": params["run_id"]}
-    service, take_over, planned = params["service"], params["take_over"], params["planned_epoch"]
-    if not check_mode:
-        return store.take_lock(holder, service, take_over, params["obeyed_epoch"], planned)
-    if not must_take(before, service, params["run_id"], take_over, planned):
-        return before
-    return Record(next_epoch(before, params["obeyed_epoch"]), holder, before.document if before else {})
+        return _result(before, noted(before, guard, changes, release))
 
 
 def _free(store: Store, before: Record | None, dead: str, check_mode: bool) -> dict:

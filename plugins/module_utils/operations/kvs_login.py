@@ -6,11 +6,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from contextlib import closing
 
 from ..arguments import KVS
 from ..proofs import NODE_KINDS, Guard, guard_of, require_each
 from ..refusal import Refusal
+from ..run.operation import Caller, Result, operation
 from ..stores.interface import LoginChange, Store
 from ..stores.lock import require_guard
 from ..stores.opening import open_store
@@ -30,34 +32,46 @@ ARGUMENT_SPEC = {
 }
 
 
-def kvs_login(params: dict, check_mode: bool) -> dict:
+@operation(ARGUMENT_SPEC)
+def kvs_login(
+    caller: Caller,
+    *,
+    kvs: Result,
+    login: str,
+    state: str,
+    run_id: str,
+    epoch: int,
+    nodes: Sequence[str] = (),
+    node_proofs: Sequence[Result] = (),
+    max_proof_age: float = 300.0,
+) -> Result:
     """Bring the login into ``state``; see the module's RETURN.
 
     Raises Refusal: ``proof-missing``, ``operator-lock-lost``, ``fence-login``, ``fence-denied``, ``fence-unsupported``,
     ``fence-open``, or as Store.put_login does.
     """
-    guard, enabled = Guard(params["run_id"], params["epoch"]), params["state"] != DISABLED
+    guard, enabled = Guard(run_id, epoch), state != DISABLED
     if not enabled:
-        _require_gone(params, guard)
-    with closing(open_store(params["kvs"])) as store:
-        login = store.require_login(params["login"])
-        if login.own:
+        _require_gone(nodes, node_proofs, max_proof_age, guard)
+    with closing(open_store(kvs)) as store:
+        found = store.require_login(login)
+        if found.own:
             raise Refusal(
                 "fence-denied",
-                f"The collection itself uses the login {params['login']}, and cannot shut out its own login.",
+                f"The collection itself uses the login {login}, and cannot shut out its own login.",
             )
-        if not check_mode:
-            return _result(params["login"], store.put_login(params["login"], enabled, guard))
-        before = login.counts_as_enabled(enabled)
-        return _result(params["login"], _foreseen(store, params["login"], before, enabled, guard))
+        if not caller.check_mode:
+            return _result(login, store.put_login(login, enabled, guard))
+        before = found.counts_as_enabled(enabled)
+        return _result(login, _foreseen(store, login, before, enabled, guard))
 
 
-def _require_gone(params: dict, guard: Guard) -> None:
+def _require_gone(nodes: Sequence[str], proofs: Sequence[Result], max_age: float, guard: Guard) -> None:
     """A login is not disabled while nodes still use it."""
-    if guard_of(params["node_proofs"]) not in (None, guard):
+    if guard_of(proofs) not in (None, guard):
         raise Refusal("operator-lock-lost", "The proofs that the nodes are gone belong to another run.")
     for kind in NODE_KINDS:
-        require_each(kind, params["nodes"], params["node_proofs"], params["max_proof_age"], waived=False)
+        require_each(kind, nodes, proofs, max_age, waived=False)
 
 
 def _foreseen(store: Store, login: str, before: bool, enabled: bool, guard: Guard) -> LoginChange:

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Sequence
 from contextlib import closing
 from functools import partial
 
@@ -15,6 +16,7 @@ from ..arguments import KVS
 from ..client_config.service_route import DRIVERS_NAME
 from ..proofs import SERVICE_KIND, stamp_now
 from ..refusal import Refusal
+from ..run.operation import Caller, Result, operation
 from ..stores.clients.messages import AWAIT_THE_LOCK, advice, holders
 from ..stores.clients.pgbouncer import read_console
 from ..stores.clients.sessions import NODES, listed, sessions_of, strangers, with_spare_lists
@@ -47,20 +49,38 @@ ARGUMENT_SPEC = {
 }
 
 
-def kvs_sessions_info(params: dict, check_mode: bool) -> dict:
+@operation(ARGUMENT_SPEC)
+def kvs_sessions_info(
+    caller: Caller,
+    *,
+    kvs: Result,
+    ignore_sessions: Sequence[Result] = (),
+    host_looks: Sequence[Result] = (),
+    known_clients: Sequence[str] = (),
+    wait: float = 0.0,
+    seen_before: bool = False,
+    service: str | None = None,
+    run_id: str | None = None,
+    epoch: int | None = None,
+    refuse: bool = False,
+    accept_unproven: str | None = None,
+    view: Result | None = None,
+    in_the_way: Result | None = None,
+) -> Result:
     """Other clients' sessions, or the proof that there are none; see the module's RETURN.
 
     Raises Refusal kvs-session-open, kvs-lock-held or proof-missing where ``refuse`` asks for that.
     """
-    pooler, earlier = (params["view"] or {}).get("pooler", {}), params["in_the_way"]
-    deadline = time.monotonic() + params["wait"]
-    known = AddressSet(params["known_clients"])
-    with closing(open_store(params["kvs"])) as store:
+    planned, earlier = view or {}, in_the_way
+    pooler = planned.get("pooler", {})
+    deadline = time.monotonic() + wait
+    known = AddressSet(known_clients)
+    with closing(open_store(kvs)) as store:
         while True:
             taken = stamp_now()
             identity = store.identity()
-            seen = sessions_of(store, params["ignore_sessions"], params["host_looks"], pooler)
-            read = partial(read_console, params["kvs"], database=identity.get("database"))
+            seen = sessions_of(store, ignore_sessions, host_looks, pooler)
+            read = partial(read_console, kvs, database=identity.get("database"))
             if pooler.get("consoles"):
                 seen.update(listed([read(one) for one in pooler["consoles"]], seen))
             seen = with_spare_lists(seen, read)
@@ -72,21 +92,21 @@ def kvs_sessions_info(params: dict, check_mode: bool) -> dict:
             if not (waiting or locks) or len(waiting) < len(sessions) or time.monotonic() >= deadline:
                 break
             time.sleep(0.1)
-    if params["refuse"]:
+    if refuse:
         if locks:
             raise Refusal("kvs-lock-held", f"The timestamp table is locked by {holders(locks)}.", AWAIT_THE_LOCK)
-        do = advice(sessions, _names(params), params["ignore_sessions"]) if "server" in seen else None
-        require_nobody(sessions, view["unseen"] if earlier is None else [], params["accept_unproven"], do)
+        do = advice(sessions, _names(kvs, planned), ignore_sessions) if "server" in seen else None
+        require_nobody(sessions, view["unseen"] if earlier is None else [], accept_unproven, do)
     complete = earlier is None and view["kind"] != NODES and not view["unseen"]
-    stamps = [taken, *(look["taken"] for look in params["host_looks"] if look["host"] in view["hosts"])]
+    stamps = [taken, *(look["taken"] for look in host_looks if look["host"] in view["hosts"])]
     proof = None
-    if complete and not sessions and params["run_id"]:
+    if complete and not sessions and run_id:
         proof = {
             "kind": SERVICE_KIND,
-            "service": params["service"],
-            "run_id": params["run_id"],
-            "epoch": params["epoch"],
-            "seen_before": params["seen_before"],
+            "service": service,
+            "run_id": run_id,
+            "epoch": epoch,
+            "seen_before": seen_before,
             "kvs_identity": identity,
             "taken": min(stamps, key=lambda stamp: stamp["boot"]),
         }
@@ -112,10 +132,10 @@ def _which(session: dict) -> list:
     return [session.get(key) for key in ("user", "application", "address", "port", "since")]
 
 
-def _names(params: dict) -> list:
+def _names(kvs: Result, planned: Result) -> list:
     """The names of the nodes' own sessions: by the plan, or else as most services have them."""
-    usual = {"user": params["kvs"]["service_user"] or params["kvs"]["user"], "application": DRIVERS_NAME}
-    return (params["view"] or {}).get("names") or [usual]
+    usual = {"user": kvs["service_user"] or kvs["user"], "application": DRIVERS_NAME}
+    return planned.get("names") or [usual]
 
 
 def require_nobody(sessions: list, unseen: list, accept_unproven: str | None, do: str | None = None) -> None:

@@ -5,8 +5,11 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from ..arguments import TIMELOCK
 from ..bound import parse_number
+from ..run.operation import Caller, Result, operation
 from ..timelock.cluster import PROVED_FOR, bring_above, open_timelock, proof_of, proved_for
 
 ARGUMENT_SPEC = {
@@ -17,16 +20,24 @@ ARGUMENT_SPEC = {
 }
 
 
-def timelock_fast_forward(params: dict, check_mode: bool) -> dict:
+@operation(ARGUMENT_SPEC)
+def timelock_fast_forward(
+    caller: Caller,
+    *,
+    namespace: str,
+    timestamp: str,
+    **options: Any,
+) -> Result:
     """Fast-forward the namespace where it is not above the timestamp already; see the module's RETURN.
 
+    ``options`` are those of TIMELOCK and PROVED_FOR.
     Raises Refusal as ``bring_above`` does, and ValueError for a timestamp that is not spelt in decimal digits, or if
     only some of the proof's arguments are given.
     """
-    timestamp = parse_number(params["timestamp"], "timestamp")
-    given = proved_for(params)
-    timelock = open_timelock(params)
-    found = bring_above(timelock, params["namespace"], timestamp, check_mode)
+    number = parse_number(timestamp, "timestamp")
+    given = proved_for(options)
+    timelock = open_timelock(options)
+    found = bring_above(timelock, namespace, number, caller.check_mode)
     taken = found.pop("taken")
-    proof = proof_of(timelock, params["namespace"], given, found["fresh_timestamp"], taken)
+    proof = proof_of(timelock, namespace, given, found["fresh_timestamp"], taken)
     return {**found, "timelock_proof": proof}

@@ -5,8 +5,11 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from ..arguments import TIMELOCK
 from ..proofs import stamp_now
+from ..run.operation import Caller, Result, operation
 from ..timelock.cluster import (
     PROVED_FOR,
     await_moved,
@@ -31,33 +34,42 @@ ARGUMENT_SPEC = {
 }
 
 
-def timelock_info(params: dict, check_mode: bool) -> dict:
+@operation(ARGUMENT_SPEC)
+def timelock_info(
+    caller: Caller,
+    *,
+    namespace: str | None = None,
+    fresh_timestamp: bool = False,
+    quiet_since: Result | None = None,
+    quiet_seconds: float = 15.0,
+    moved_since: Result | None = None,
+    moved_seconds: float = 15.0,
+    **options: Any,
+) -> Result:
     """The cluster's state, and the next timestamp of a namespace if requested; see the module's RETURN.
 
+    ``options`` are those of TIMELOCK and PROVED_FOR.
     Raises Refusal as ``look`` does, and ``timelock-not-quiet``. Raises ValueError for ``fresh_timestamp`` without a
     namespace, for ``quiet_since`` or ``moved_since`` without ``fresh_timestamp``, for both of them together, and if
     only some of the proof's arguments are given.
     """
-    namespace = params["namespace"]
     if namespace is not None:
         require_namespace(namespace)
-    elif params["fresh_timestamp"]:
+    elif fresh_timestamp:
         raise ValueError("fresh_timestamp needs a namespace.")
-    since = [name for name in ("quiet_since", "moved_since") if params[name]]
-    if since and not params["fresh_timestamp"]:
+    since = [name for name, given in (("quiet_since", quiet_since), ("moved_since", moved_since)) if given]
+    if since and not fresh_timestamp:
         raise ValueError(f"{since[0]} needs fresh_timestamp.")
     if len(since) > 1:
         raise ValueError("A namespace is to be quiet or to move, not both.")
-    given, fresh = proved_for(params), params["fresh_timestamp"] and not check_mode
-    earlier = params["quiet_since"] if fresh else None
+    given, fresh = proved_for(options), fresh_timestamp and not caller.check_mode
+    earlier = quiet_since if fresh else None
     if earlier:
-        wait_for_quiet(earlier, params["quiet_seconds"])
+        wait_for_quiet(earlier, quiet_seconds)
     # TimeLock's timeout starts here, after the wait.
-    timelock, taken = open_timelock(params), stamp_now()
-    if fresh and params["moved_since"]:
-        found = await_moved(
-            lambda: look(open_timelock(params), namespace), params["moved_since"], params["moved_seconds"]
-        )
+    timelock, taken = open_timelock(options), stamp_now()
+    if fresh and moved_since:
+        found = await_moved(lambda: look(open_timelock(options), namespace), moved_since, moved_seconds)
     else:
         found = {**look(timelock, namespace if fresh else None), "moved": None}
     if earlier:

@@ -6,6 +6,9 @@
 
 from __future__ import annotations
 
+from typing import Any
+
+from ..run.operation import Caller, Result, operation
 from ..server import gates
 
 ARGUMENT_SPEC = {
@@ -28,7 +31,8 @@ ARGUMENT_SPEC = {
 }
 
 
-def timelock_server_check(params: dict, check_mode: bool) -> dict:
+@operation(ARGUMENT_SPEC)
+def timelock_server_check(caller: Caller, **params: Any) -> Result:
     """Run the check ``that``; see the module's RETURN. Raises Refusal if the check fails."""
     that, result = params["that"], {}
     if that == "package":

@@ -6,6 +6,9 @@
 
 from __future__ import annotations
 
+from typing import Any
+
+from ..run.operation import Caller, Result, operation
 from ..server import lock
 
 ARGUMENT_SPEC = {
@@ -18,10 +21,11 @@ ARGUMENT_SPEC = {
 }
 
 
-def timelock_server_lock(params: dict, check_mode: bool) -> dict:
+@operation(ARGUMENT_SPEC)
+def timelock_server_lock(caller: Caller, **params: Any) -> Result:
     """Bring the lock into ``state``; see the module. Raises OperatorLocked, and Refusal as ``server.lock`` does."""
     try:
-        return {"changed": _changed(params, check_mode)}
+        return {"changed": _changed(params, caller.check_mode)}
     except OSError as error:
         raise ValueError(str(error)) from error
 

@@ -6,7 +6,10 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from ..run.holder import holder_gone
+from ..run.operation import Caller, Result, operation
 from ..server.lock import WHAT
 from ..server.plan import plan
 from ..stores.lock import OperatorLocked, describe
@@ -40,7 +43,8 @@ ARGUMENT_SPEC = {
 }
 
 
-def timelock_server_plan(params: dict, check_mode: bool) -> dict:
+@operation(ARGUMENT_SPEC)
+def timelock_server_plan(caller: Caller, **params: Any) -> Result:
     """The plan for all servers at once; see the module's RETURN. Raises Refusal if a check fails."""
     require_requests()  # The servers are first asked after one of them was changed.
     for node in params["nodes"]:

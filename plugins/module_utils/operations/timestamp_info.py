@@ -7,11 +7,13 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Sequence
 from contextlib import closing
 from dataclasses import asdict
 
 from ..arguments import KVS
 from ..refusal import Refusal
+from ..run.operation import Caller, Result, operation
 from ..stores.interface import Store
 from ..stores.opening import open_store
 
@@ -30,31 +32,39 @@ _WATCHED_SECONDS = 600
 """New punches are looked for up to so long after a clock's present time. Those of another clock may be dated later."""
 
 
-def timestamp_info(params: dict, check_mode: bool) -> dict:
+@operation(ARGUMENT_SPEC)
+def timestamp_info(
+    caller: Caller,
+    *,
+    kvs: Result,
+    written: bool = False,
+    written_before: Result | None = None,
+    clocks_ahead: Sequence[int] = (),
+    await_standbys: bool = False,
+) -> Result:
     """The bound of the key-value service, in whatever state; see the module's RETURN.
 
     Raises Refusal ``timelock-not-quiet`` where a client has written since ``written_before``.
     """
-    earlier = params["written_before"]
-    with closing(open_store(params["kvs"])) as store:
+    with closing(open_store(kvs)) as store:
         found = {"changed": False, **describe_store(store)}
-        if params["written"] or earlier is not None:
-            found.update(_written(store, _watched(params)))
-        if params["await_standbys"] and not check_mode:
+        if written or written_before is not None:
+            found.update(_written(store, _watched(written_before, clocks_ahead)))
+        if await_standbys and not caller.check_mode:
             found["standbys"] = [asdict(standby) for standby in store.await_standbys()]
-    written = _written_since(earlier or {}, found)
-    if written:
+    punch = _written_since(written_before or {}, found)
+    if punch:
         said = "No node should run now, but a client has written a timestamp into the store"
-        raise Refusal("timelock-not-quiet", f"{said}: the latest is {written['timestamp']}.")
+        raise Refusal("timelock-not-quiet", f"{said}: the latest is {punch['timestamp']}.")
     return found
 
 
-def _watched(params: dict) -> list:
+def _watched(earlier: Result | None, clocks_ahead: Sequence[int]) -> list:
     """The times before which the punches are compared: those of the earlier look, or one for each clock."""
-    if params["written_before"] is not None:
-        return [one["until"] for one in params["written_before"].get("written_lately") or []]
+    if earlier is not None:
+        return [one["until"] for one in earlier.get("written_lately") or []]
     now = int(time.time())
-    return [(now + ahead + _WATCHED_SECONDS) * 1000 for ahead in sorted({0, *params["clocks_ahead"]})]
+    return [(now + ahead + _WATCHED_SECONDS) * 1000 for ahead in sorted({0, *clocks_ahead})]
 
 
 def _written(store: Store, watched: list) -> dict:

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from contextlib import closing
 
 from ..arguments import KVS, PROOFS
@@ -14,7 +15,9 @@ from ..identity import later_identity
 from ..planning.checks.numbers import witness_above
 from ..planning.facts import Record
 from ..refusal import Refusal
+from ..run.operation import Caller, Result, operation
 from ..stores.bound_changes import (
+    Proofs,
     already_made,
     another_number,
     change_result,
@@ -39,51 +42,67 @@ ARGUMENT_SPEC = {
 RULES = {"required_by": {"fresh_timestamp": ["accept_unproven"]}}
 
 
-def timestamp_invalidate(params: dict, check_mode: bool) -> dict:
+@operation(ARGUMENT_SPEC, **RULES)
+def timestamp_invalidate(
+    caller: Caller,
+    *,
+    kvs: Result,
+    expected_bound: str,
+    repair: bool = False,
+    fresh_timestamp: str | None = None,
+    elapsed: float = 0.0,
+    limit: float = 0.0,
+    nodes: Sequence[str] = (),
+    offline_proofs: Sequence[Result] = (),
+    timelock_proof: Result | None = None,
+    accept_unproven: str | None = None,
+    max_proof_age: float = 300.0,
+) -> Result:
     """Invalidate the bound on condition that it is the expected one; see the module's RETURN.
 
     Raises Refusal: ``bound-moved``, ``bound-contradicted``, ``proof-missing``, ``timelock-behind``, ``kvs-identity``,
     ``operator-lock-lost``, ``operator-locked``, ``kvs-lock-held``, ``kvs-standby-away``, ``window-too-long``, or the
     state's own code.
     """
-    expected = parse_number(params["expected_bound"], "expected_bound")
-    with closing(open_store(params["kvs"])) as store:
+    expected = parse_number(expected_bound, "expected_bound")
+    proofs = Proofs(nodes, offline_proofs, timelock_proof, accept_unproven, max_proof_age)
+    with closing(open_store(kvs)) as store:
         before = store.read()
-        misplaced = params["repair"] and before.code == "bound-manual-backup"
+        misplaced = repair and before.code == "bound-manual-backup"
         if not misplaced:
             require_usable(before)
         if before.state == ACTIVE:
-            require_in_time(params["elapsed"], params["limit"])
+            require_in_time(elapsed, limit)
         number = before.backup if before.state == INVALIDATED else before.bound
         if number != expected:
-            if params["timelock_proof"]:
+            if timelock_proof:
                 # Another store's number says nothing about this store's clients.
-                later_identity(params["timelock_proof"].get("kvs_identity") or {}, store.identity())
+                later_identity(timelock_proof.get("kvs_identity") or {}, store.identity())
             raise another_number(number, expected)
         if before.state == INVALIDATED and not misplaced:
-            return change_result(already_made(store, before, check_mode), params)
-        guard = require_proofs(store, params, expected)
-        fresh = None if misplaced else _given_out(store, params, expected)
+            return change_result(already_made(store, before, caller.check_mode), proofs)
+        guard = require_proofs(store, proofs, expected)
+        fresh = None if misplaced else _given_out(store, fresh_timestamp, timelock_proof, expected)
         wrong = witness_above(expected, store.corroboration(), fresh)
         if wrong:
             raise wrong
-        if check_mode:
+        if caller.check_mode:
             require_guard(store.record(), guard)
             require_standbys(store)
-            return change_result(Change(True, before, StoreState(INVALIDATED, backup=expected)), params)
-        return change_result((store.repair if misplaced else store.invalidate)(expected, guard), params)
+            return change_result(Change(True, before, StoreState(INVALIDATED, backup=expected)), proofs)
+        return change_result((store.repair if misplaced else store.invalidate)(expected, guard), proofs)
 
 
-def _given_out(store: Store, params: dict, expected: int) -> int | None:
+def _given_out(store: Store, declared: str | None, proof: Result | None, expected: int) -> int | None:
     """TimeLock's fresh timestamp, if nodes were on TimeLock while the bound was live; else None.
 
     Either an operator who invalidates by hand declares that, or a node was started to migrate itself and has not.
     """
-    if params["fresh_timestamp"]:
-        fresh = parse_number(params["fresh_timestamp"], "fresh_timestamp")
+    if declared:
+        fresh = parse_number(declared, "fresh_timestamp")
         if fresh <= expected:
             found = f"TimeLock's fresh timestamp {fresh} is not above the bound {expected}."
             raise Refusal("timelock-behind", found)
         return fresh
-    record, proof = store.record(), params["timelock_proof"]
+    record = store.record()
     return int(proof["fresh_timestamp"]) if proof and record and Record(record.document).client_may_migrate else None

@@ -6,13 +6,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from contextlib import closing
 
 from ..arguments import KVS, PROOFS
 from ..bound import ACTIVE, AMBIGUOUS, StoreState, out_of_range, parse_number
 from ..proofs import CONFIGURED, SERVING, guard_of, require_each
 from ..refusal import Refusal
+from ..run.operation import Caller, Result, operation
 from ..stores.bound_changes import (
+    Proofs,
     already_made,
     change_result,
     is_restored,
@@ -36,52 +39,68 @@ ARGUMENT_SPEC = {
 }
 
 
-def timestamp_restore(params: dict, check_mode: bool) -> dict:
+@operation(ARGUMENT_SPEC)
+def timestamp_restore(
+    caller: Caller,
+    *,
+    kvs: Result,
+    at_least: str,
+    raise_only: bool = False,
+    guarded: bool = False,
+    node_proofs: Sequence[Result] = (),
+    timelock_lost: bool = False,
+    nodes: Sequence[str] = (),
+    offline_proofs: Sequence[Result] = (),
+    timelock_proof: Result | None = None,
+    accept_unproven: str | None = None,
+    max_proof_age: float = 300.0,
+) -> Result:
     """Make the bound live at the largest of at_least, TimeLock's proof, backup + 1 and each number on record + 1.
 
     Raises Refusal: ``bound-out-of-range``, ``bound-moved``, ``proof-missing``, ``timelock-behind``, ``kvs-identity``,
     ``operator-lock-lost``, ``operator-locked``, ``kvs-lock-held``, ``kvs-standby-away``, or the state's own code.
     """
-    at_least = parse_number(params["at_least"], "at_least")
-    problem = out_of_range(at_least)
+    minimum = parse_number(at_least, "at_least")
+    problem = out_of_range(minimum)
     if problem:
         raise Refusal("bound-out-of-range", problem)
-    with closing(open_store(params["kvs"])) as store:
+    proofs = Proofs(nodes, offline_proofs, timelock_proof, accept_unproven, max_proof_age)
+    with closing(open_store(kvs)) as store:
         before = store.read()
-        if before.guarded and not params["guarded"]:
-            return change_result(_open_up(store, before, at_least, params, check_mode), params)
-        require_restorable(before, params["raise_only"], params["guarded"])
-        if is_restored(before, at_least, params["guarded"]):
-            return change_result(already_made(store, before, check_mode), params)
-        if params["guarded"]:
+        if before.guarded and not guarded:
+            return change_result(_open_up(store, before, minimum, node_proofs, proofs, caller.check_mode), proofs)
+        require_restorable(before, raise_only, guarded)
+        if is_restored(before, minimum, guarded):
+            return change_result(already_made(store, before, caller.check_mode), proofs)
+        if guarded:
             # When the store becomes live, no node may have a file for TimeLock, not even a kept one.
-            proofs, waived = params["node_proofs"], bool(params["accept_unproven"])
-            require_each(CONFIGURED, params["nodes"], proofs, params["max_proof_age"], waived)
+            require_each(CONFIGURED, nodes, node_proofs, max_proof_age, bool(accept_unproven))
         # Nobody has used TimeLock while the store is active, so raising its bound asks nothing of TimeLock.
-        unasked = before.state == ACTIVE or params["timelock_lost"]
-        guard = require_proofs(store, params, None if unasked else before.backup or 0)
-        if params["guarded"] and guard_of(params["node_proofs"]) not in (None, guard):
+        unasked = before.state == ACTIVE or timelock_lost
+        guard = require_proofs(store, proofs, None if unasked else before.backup or 0)
+        if guarded and guard_of(node_proofs) not in (None, guard):
             raise Refusal("operator-lock-lost", "The proofs of the nodes belong to another run.")
-        if params["timelock_proof"]:
-            at_least = max(at_least, int(params["timelock_proof"]["fresh_timestamp"]))
-        if check_mode:
+        if timelock_proof:
+            minimum = max(minimum, int(timelock_proof["fresh_timestamp"]))
+        if caller.check_mode:
             require_guard(store.record(), guard)
             require_standbys(store)
-            state = AMBIGUOUS if params["guarded"] else ACTIVE
-            after = StoreState(state, bound=next_bound(before, at_least, store.record()), guarded=params["guarded"])
-            return change_result(Change(True, before, after), params)
-        return change_result(store.restore(at_least, guard, params["raise_only"], params["guarded"]), params)
+            state = AMBIGUOUS if guarded else ACTIVE
+            after = StoreState(state, bound=next_bound(before, minimum, store.record()), guarded=guarded)
+            return change_result(Change(True, before, after), proofs)
+        return change_result(store.restore(minimum, guard, raise_only, guarded), proofs)
 
 
-def _open_up(store: Store, before: StoreState, at_least: int, params: dict, check_mode: bool) -> Change:
+def _open_up(
+    store: Store, before: StoreState, at_least: int, serving: Sequence[Result], proofs: Proofs, check_mode: bool
+) -> Change:
     """Open a guarded store to a later migration, now that every node is proved to serve on it."""
     if before.bound < at_least:
         raise Refusal("bound-moved", f"The store's bound is {before.bound}, below the required minimum {at_least}.")
-    proofs = params["node_proofs"]
-    if not params["nodes"] and not params["accept_unproven"]:
+    if not proofs.nodes and not proofs.accept_unproven:
         raise Refusal("proof-missing", "No node is named, so none is proved to serve.")
-    require_each(SERVING, params["nodes"], proofs, params["max_proof_age"], bool(params["accept_unproven"]))
-    guard = guard_of(proofs)
+    require_each(SERVING, proofs.nodes, serving, proofs.max_age, bool(proofs.accept_unproven))
+    guard = guard_of(serving)
     if check_mode:
         require_guard(store.record(), guard)
         require_standbys(store)

@@ -16,7 +16,6 @@ from typing import Callable
 from ..client_config.connection import connection_of
 from ..client_config.node_facts import NodeConfig
 from ..client_config.reading import TIMELOCK
-from ..operations.client_config_info import CONFIG
 from ..refusal import Refusal
 from ..timelock.servers import parse_servers
 from .facts import Node
@@ -38,15 +37,18 @@ def _question(params: dict, servers: list[str], ssl: dict[str, str]) -> dict | N
     return {"servers": servers, "ssl_json": json.dumps(ssl, sort_keys=True), "connect": not params["reach_unchecked"]}
 
 
-def reach_of(params: dict, look: dict, rendered: str | None, ask: Callable[[dict], dict | None]) -> dict | None:
+def reach_of(
+    params: dict, options: dict, look: dict, rendered: str | None, ask: Callable[[dict], dict | None]
+) -> dict | None:
     """The result ``reach`` of client_config_info.
 
-    ``look`` is the rest of that result, and ``rendered`` as in NodeConfig. ``ask`` puts another question to the node.
+    ``look`` is the rest of that result; ``options`` and ``rendered`` as in NodeConfig.
+    ``ask`` puts another question to the node.
     """
     answer, config = look["probe"].get("reach"), look["config"]
     if answer is None or config is None or look["problems"]:
         return None
-    node = NodeConfig({**look["probe"], **look["content"]}, {key: params[key] for key in CONFIG})
+    node = NodeConfig({**look["probe"], **look["content"]}, options)
     is_corrected = bool(look["anew"] and look["anew"]["changed"])
     keeps_settings = config["shared"]["mode"] == TIMELOCK and (params["new_list"] or not is_corrected)
     install = node.install if keeps_settings or rendered is None else rendered

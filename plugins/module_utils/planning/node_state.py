@@ -6,10 +6,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Any, NamedTuple
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
 
 from .facts import HELD, TIMELOCK, Node
+from .service_plan import ServicePlan
 
 SERVING, NOT_SERVING, DOWN, UNKNOWN = "serving", "not serving", "down", "unknown"
 
@@ -70,10 +71,9 @@ class NodeState(NamedTuple):
         return self.up_for is not None and self.up_for < seconds - _CLOCK_SECONDS
 
 
-def states_of(plan: Mapping[str, Any]) -> dict[str, NodeState]:
+def states_of(plan: ServicePlan) -> dict[str, NodeState]:
     """The nodes of a service's ``plan``. One from the journal of an earlier release says nothing of them."""
-    states = plan.get("node_states", {})
-    return {node: NodeState(**states.get(node, {})) for node in plan["nodes"]}
+    return {node: NodeState(**plan.node_states.get(node, {})) for node in plan.nodes}
 
 
 def in_words(states: Mapping[str, NodeState]) -> str:
@@ -89,7 +89,7 @@ def alike(texts: Mapping[str, str]) -> list[tuple[str, str]]:
     return [(text, some_of(nodes)) for text, nodes in groups.items()]
 
 
-def some_of(names: list[str]) -> str:
+def some_of(names: Sequence[str]) -> str:
     """The names, or the first of them if they would fill the screen."""
     more = f" and {len(names) - _NAMES} more" if len(names) > _NAMES else ""
     return ", ".join(names[:_NAMES]) + more

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from ..planning.checks.client_migration import AUTOMATED
 from ..planning.facts import MIGRATE, REHEARSE, RENAME, ROLLING, Node
 from ..planning.node_state import NodeState
+from ..planning.service_plan import ServicePlan
 from ..proofs import age
 from ..refusal import Refusal
 from ..stores.clients.poolers import GROUP as POOLERS
@@ -19,14 +20,14 @@ from ..stores.clients.sessions import HOSTS, STORE
 TO_STOP, FIRST, LATER, ALL = "the nodes that stop", "the first to start", "the later ones", "all nodes"
 """Whose results a step is given."""
 
-_OF_COORDINATOR = {
+OF_COORDINATOR = {
     "lock": "timelock_lock",
     "quiet": "timelock_quiet",
     "read": "timelock_bound",
     "forwarded": "timelock_forwarded",
     "invalidated": "timelock_invalidated",
     "restored": "timelock_restored",
-    "read_back": "timelock_after",
+    "read_back": "timelock_read_back",
     "failure": "timelock_failure",
     "chosen": "timelock_chosen",
     "let_in": "timelock_let_in",
@@ -38,12 +39,12 @@ _OF_COORDINATOR = {
 def registered(whose: str, settings: Mapping, nodes: Sequence[Mapping], others: Iterable[Mapping]) -> dict:
     """The options of handover_step, as the role has registered them. ``others`` are the wave's other nodes."""
     coordinator, known, results = nodes[0], known_so_far(settings, nodes), node_results(settings, nodes)
-    if known["plan"].get("in_the_way", {}).get("sessions"):
+    if ServicePlan.of(known["plan"]).in_the_way.get("sessions"):
         known["logins_in_wave"] = _logins_in(known["kvs"].get("database"), others)
     of_nodes = {what: (results["all"] if whose == ALL else results)[what] for what in _REGISTERED}
     started = {FIRST: results["started_first"], LATER: results["started_later"]}.get(whose, results["all"]["started"])
     return {
-        **{option: coordinator.get(variable) for option, variable in _OF_COORDINATOR.items()},
+        **{option: coordinator.get(variable) for option, variable in OF_COORDINATOR.items()},
         **of_nodes,
         "known": known,
         "started": started,
@@ -65,14 +66,15 @@ def known_so_far(settings: Mapping, nodes: Sequence[Mapping]) -> dict:
     back with what is known by then.
     """
     coordinator = nodes[0]
-    plan, lock = _plan(settings, coordinator), coordinator.get("timelock_lock", {})
+    planned, lock = _plan(settings, coordinator), coordinator.get("timelock_lock", {})
+    plan = ServicePlan.of(planned)
     looks = [node.get("atlasdb_look", {}) for node in nodes]
     known = {
         **settings,
-        "plan": plan,
-        "namespace": plan.get("namespace"),
-        "left_namespace": plan.get("renamed_from") or plan.get("namespace"),
-        "fenced": plan.get("todo") in (MIGRATE, REHEARSE) and plan.get("rehearsal") != ROLLING and bool(plan["fence"]),
+        "plan": planned,
+        "namespace": plan.namespace,
+        "left_namespace": plan.renamed_from or plan.namespace,
+        "fenced": plan.todo in (MIGRATE, REHEARSE) and plan.rehearsal != ROLLING and bool(plan.fence),
         "first_nodes": _first_nodes(settings, plan),
         "has_stop_hook": any(look.get("has_stop_hook") for look in looks),
         "kvs": looks[0].get("kvs", {}),
@@ -93,27 +95,27 @@ def _plan(settings: Mapping, coordinator: Mapping) -> Mapping:
     return coordinator.get("timelock_now", {}).get("services", {}).get(settings["service"], {})
 
 
-def _first_nodes(settings: Mapping, plan: Mapping) -> Sequence[str]:
+def _first_nodes(settings: Mapping, plan: ServicePlan) -> Sequence[str]:
     """One node starts first, to try the new configuration. A client that migrates itself always starts alone.
 
     All start together in a rollback, and where a node has served so before: one that fails keeps no other down.
     """
     migrates_itself = settings.get("direction") == MIGRATE and settings.get("way") == AUTOMATED
-    is_tried = plan.get("resuming") and (plan["renamed"] if plan["todo"] == RENAME else plan["has_served"])
-    if (settings.get("start_together") or is_tried or plan.get("renames_back")) and not migrates_itself:
+    is_tried = plan.resuming and (plan.renamed if plan.todo == RENAME else plan.has_served)
+    if (settings.get("start_together") or is_tried or plan.renames_back) and not migrates_itself:
         return settings["nodes"]
-    return plan.get("start_first") or settings["nodes"][:1]
+    return plan.start_first or settings["nodes"][:1]
 
 
-def _session_rules(settings: Mapping, plan: Mapping, seen: Sequence[str]) -> dict:
+def _session_rules(settings: Mapping, plan: ServicePlan, seen: Sequence[str]) -> dict:
     """What a look at the store's sessions can prove, and how long to wait. ``seen`` are the nodes it showed before."""
     # Nodes that an earlier run has started have sessions again, which stay.
-    all_are_down = len(plan["nodes_to_stop"]) == len(plan["nodes"])
-    all_were_seen = set(plan["nodes_to_stop"]) <= set(seen)
+    all_are_down = len(plan.nodes_to_stop) == len(plan.nodes)
+    all_were_seen = set(plan.nodes_to_stop) <= set(seen)
     # On the store's hosts, a forgotten client at the address of another service counts as that service.
     kind, pooled = settings["view"]["kind"], settings["view"].get("pooler", {}).get("idle")
     shows_all = (kind == STORE and not pooled) or (kind == HOSTS and not settings["other_clients"])
-    may_miss_clients = all_are_down and not (all_were_seen and shows_all and not plan.get("sessions_recalled"))
+    may_miss_clients = all_are_down and not (all_were_seen and shows_all and not plan.sessions_recalled)
     return {
         "all_are_down": all_are_down,
         "all_were_seen": all_were_seen,
@@ -126,9 +128,9 @@ def _session_rules(settings: Mapping, plan: Mapping, seen: Sequence[str]) -> dic
 def node_results(settings: Mapping, nodes: Sequence[Mapping]) -> dict:
     """The results of each task of the role atlasdb, as lists in the order of the ``nodes``; see the filter's RETURN."""
     coordinator = nodes[0]
-    plan = _plan(settings, coordinator)
+    plan = ServicePlan.of(_plan(settings, coordinator))
     by_name = dict(zip(settings["nodes"], nodes))
-    to_stop = [by_name[name] for name in plan.get("nodes_to_stop", [])]
+    to_stop = [by_name[name] for name in plan.nodes_to_stop]
     results = _results(to_stop)
     results["stopped"] = [stop or _failed_hook(node) for stop, node in zip(results["stopped"], to_stop)]
     of_all = _results(nodes)

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the coordinator of a service in the first wave does before the second wave may begin."""
+"""The steps by which a service of the first wave is seen to stay up, before the second wave may begin."""
 
 from __future__ import annotations
 
@@ -10,16 +10,18 @@ import time
 
 from ..planning.node_state import NodeState
 from ..planning.outputs.steadiness import not_all_up
-from .coordinator import Do
-from .given import Given, Seen
+from .coordinator import (
+    Coordinator,
+)
+from .given import Given
 
 
-def watch(do: Do, given: Given, seen: Seen) -> None:
+def watch(caller: Coordinator, given: Given) -> None:
     """Wait until the nodes should have served for timelock_steady_seconds."""
     time.sleep(max(0.0, given.released.ended + given.known.steady_seconds - time.time()))
 
 
-def steady(do: Do, given: Given, seen: Seen) -> None:
+def steady(caller: Coordinator, given: Given) -> None:
     """Refuse unless every node serves still, and has not been restarted."""
     states = {node: NodeState(**sight.get("node", {})) for node, sight in zip(given.known.nodes, given.sights)}
     if wrong := not_all_up(states, given.known.steady_seconds):

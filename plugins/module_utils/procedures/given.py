@@ -2,62 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What goes from one step of a handover to the next. Between two tasks Ansible carries each as a dictionary."""
+"""What a step is given: the settings of its service, and the results of earlier tasks and steps."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from typing import Any, Dict, NamedTuple
+from collections.abc import Sequence
+from typing import Any, NamedTuple
 
-Result = Dict[str, Any]
-"""What a module has returned, by the keys of its documentation."""
-
-NOTHING: Result = {}
-
-
-class ServicePlan(NamedTuple):
-    """The part of a service's plan that the steps read. fleet_plan's documentation explains the keys."""
-
-    todo: str | None = None
-    refusals: Sequence[Result] = ()
-    namespace: str | None = None
-    version: str = ""
-    nodes: Sequence[str] = ()
-    nodes_to_stop: Sequence[str] = ()
-    start_first: Sequence[str] = ()
-    turns: Sequence[Sequence[str]] = ()
-    embedded: Sequence[str] | None = None
-    corrected: Sequence[str] = ()
-    renamed: Sequence[str] = ()
-    modes: Mapping[str, str] = NOTHING
-    used_servers: Mapping[str, Sequence[str]] = NOTHING
-    store: str | None = None
-    bound: int | None = None
-    backup: int | None = None
-    live: bool = False
-    identity: Result = NOTHING
-    corroboration: Sequence[Result] = ()
-    record: Result | None = None
-    view: Result = NOTHING
-    in_the_way: Mapping[str, Sequence[Result]] = NOTHING
-    sessions_seen: Sequence[str] = ()
-    sessions_recalled: bool = False
-    fence: Result | None = None
-    resuming: bool = False
-    own_begun: bool = False
-    has_served: bool = True
-    rehearsal: str | None = None
-    repair: str | None = None
-    repairing: str | None = None
-    renamed_from: str | None = None
-    renames_back: bool = False
-    highest_issued: str | None = None
-    highest_proved: bool = False
-
-    @classmethod
-    def of(cls, plan: Result | None) -> ServicePlan:
-        """Without a ``plan``, that of a service which has failed before it was planned again."""
-        return cls(**{key: value for key, value in (plan or {}).items() if key in cls._fields and value is not None})
+from ..planning.service_plan import NOTHING, ServicePlan
+from ..run.operation import Result
+from . import results
 
 
 class Outage(NamedTuple):
@@ -69,6 +23,7 @@ class Outage(NamedTuple):
     all_were_seen: bool
     may_miss_clients: bool
     quiet_wait: float
+    """For how many seconds a namespace must be idle before it is left."""
 
 
 class Known(NamedTuple):
@@ -149,61 +104,6 @@ class Part(NamedTuple):
     """Whether the stop is followed by a fence, or by a check on the store's hosts."""
 
 
-class Seen:
-    """What a step has seen, which it returns even if it fails; see handover_step's RETURN. False if it is empty."""
-
-    failed = False
-    skipped = False
-    epoch: int | None = None
-    holder: Result = NOTHING
-    document: Result = NOTHING
-    at = 0.0
-    ended = 0.0
-    steady_seconds = 0.0
-    parts: Mapping[str, Result] = NOTHING
-    ts = ""
-    ts_above = ""
-    store: Result = NOTHING
-    proofs: Sequence[Result] = ()
-    young = True
-    fresh_timestamp: int | None = None
-    leader: str | None = None
-    timelock_proof: Result | None = None
-    accepted_unproven: str | None = None
-    handover: Result = NOTHING
-    first_handover: Result = NOTHING
-    left: Result | None = None
-    written: Result | None = None
-    configured: Sequence[Result] = ()
-    bound: int | str | None = None
-    set_to = ""
-    given_out = ""
-    turn: int | None = None
-    way = ""
-    nodes: Sequence[str] = ()
-    turns_back = False
-    as_it_was = False
-    words = ""
-    serving: None = None
-    """Earlier releases returned this key. Only the last reading says which nodes serve."""
-    untried: Sequence[Result] = ()
-    hooks_undone: Sequence[str] = ()
-    code: str | None = None
-
-    @classmethod
-    def of(cls, result: Result | None) -> Seen:
-        seen = cls()
-        vars(seen).update(result or {})
-        return seen
-
-    def __bool__(self) -> bool:
-        return bool(vars(self))
-
-    @property
-    def succeeded(self) -> bool:
-        return bool(self) and not (self.failed or self.skipped)
-
-
 class Failure(NamedTuple):
     """The step that has failed. ``fate_unknown``: whether its effect may still happen."""
 
@@ -232,31 +132,53 @@ class Given(NamedTuple):
     put_back: Sequence[Result]
     sights: Sequence[Result]
     host_looks: Sequence[Result]
-    # What earlier steps have seen.
-    lock: Seen
-    quiet: Seen
-    read: Seen
-    forwarded: Seen
-    invalidated: Seen
-    restored: Seen
-    read_back: Seen
-    serving: Seen
-    chosen: Seen
-    released: Seen
+    # The results of earlier steps. The role registers each as timelock_NAME.
+    lock: results.Lock | None
+    quiet: results.Idle | None
+    bound: results.Bound
+    forwarded: results.Forwarded
+    invalidated: results.Invalidated
+    restored: results.Restored
+    read_back: results.ReadBack
+    serving_first: results.FirstStart
+    serving: results.NodeProofs
+    chosen: results.Decision
+    released: results.Released
+    raised: results.Raised
+    """What a rollback has in the place of ``read_back``."""
 
     @classmethod
     def of(cls, options: Result) -> Given:
-        found: dict[str, Any] = {name: options.get(name) or [] for name in OF_NODES}
-        found.update({name: Seen.of(options.get(name)) for name in OF_STEPS})
-        failure, let_in = Failure.of(options.get("failure")), options.get("let_in") or {}
-        return cls(Known.of(options["known"]), options.get("turn") or 0, failure, let_in, **found)
+        of_nodes: dict[str, Any] = {name: options.get(name) or [] for name in OF_NODES}
+        return cls(
+            known=Known.of(options["known"]),
+            turn=options.get("turn") or 0,
+            failure=Failure.of(options.get("failure")),
+            let_in=options.get("let_in") or {},
+            lock=results.Lock.if_succeeded(options.get("lock")),
+            quiet=results.Idle.if_succeeded(options.get("quiet")),
+            bound=results.Bound.of(options.get("read")),
+            forwarded=results.Forwarded.of(options.get("forwarded")),
+            invalidated=results.Invalidated.of(options.get("invalidated")),
+            restored=results.Restored.of(options.get("restored")),
+            read_back=results.ReadBack.of(options.get("read_back")),
+            serving_first=results.FirstStart.of(options.get("serving")),
+            serving=results.NodeProofs.of(options.get("serving")),
+            chosen=results.Decision.of(options.get("chosen")),
+            released=results.Released.of(options.get("released")),
+            raised=results.Raised.of(options.get("read_back")),
+            **of_nodes,
+        )
 
     @property
     def plan(self) -> ServicePlan:
         return self.known.plan
 
+    @property
+    def idle(self) -> results.Idle:
+        if self.quiet is None:
+            raise ValueError("The namespace that the service leaves is not proved to be idle.")
+        return self.quiet
+
 
 OF_NODES = ("staged", "stopped", "configured", "tried", "started", "put_back", "sights", "host_looks")
-OF_STEPS = (
-    "lock", "quiet", "read", "forwarded", "invalidated", "restored", "read_back", "serving", "chosen", "released",
-)  # fmt: skip

@@ -2,28 +2,19 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The module handover_check: the judgements of the steps, by name and with a module's options."""
+"""The module handover_check: the checks of the steps, by name and with a module's options."""
 
 from __future__ import annotations
 
+from typing import Any
+
+from ..planning.service_plan import ServicePlan
+from ..run.operation import Caller, Result, operation
 from ..timelock.servers import in_order
-from .checks import migration as judgements
-from .checks import rollback as reverse_checks
-from .checks import start_proofs
+from .checks import migration, rollback, start_proofs
 from .checks.start_proofs import Evidence
-from .failure import messages as failed_service
-from .given import Seen, ServicePlan
-
-
-def handover_check(params: dict, check_mode: bool) -> dict:
-    """Run the checks in ``that`` in order; see the module's RETURN. Raises the first Refusal."""
-    plan = ServicePlan.of(params["plan"])
-    found = {"changed": False}
-    for name in params["that"]:
-        # The plan names its repair itself. The other checks are told of it by an option.
-        of_check = plan if name == "timelock_above" else plan._replace(repairing=params["repairing"])
-        found.update(_CHECKS[name](of_check, params) or {})
-    return found
+from .failure import decision, messages
+from .results import Lock
 
 
 def _fresh(params: dict) -> int:
@@ -35,72 +26,74 @@ def _evidence(params: dict) -> Evidence:
 
 
 def _nodes(_plan: ServicePlan, params: dict) -> dict:
-    proofs = judgements.proofs_of_nodes(params["nodes"], params["results"])
-    judgements.require_moved(next(iter(params["nodes"]), ""), params["moved"], params["later"])
+    proofs = migration.proofs_of_nodes(params["nodes"], params["results"])
+    migration.require_moved(next(iter(params["nodes"]), ""), params["moved"], params["later"])
     return {"proofs": proofs}
 
 
 def _uses_bound(plan: ServicePlan, params: dict) -> dict:
     found = _nodes(plan, params)
     if params["store"] is not None:
-        reverse_checks.require_use(params["nodes"][0], params["store"], int(params["expected"]["bound"]))
+        rollback.require_use(params["nodes"][0], params["store"], int(params["expected"]["bound"]))
     return found
 
 
 def _bound(plan: ServicePlan, params: dict) -> dict:
-    ts = judgements.ts_of(plan, params["store"], _fresh(params) if params["fresh_timestamp"] else None)
+    ts = migration.ts_of(plan, params["store"], _fresh(params) if params["fresh_timestamp"] else None)
     return {"ts": str(ts), "ts_above": str(ts + 1)}
 
 
 def _migrated_itself(plan: ServicePlan, params: dict) -> dict:
-    handover = judgements.migrated_itself(plan, params["store"], params["expected"], _fresh(params))
+    handover = migration.migrated_itself(plan, params["store"], params["expected"], _fresh(params))
     if params["log"] is not None:
-        judgements.require_logged(plan, params["log"], params["log_before"], int(handover["ts"]))
+        migration.require_logged(plan, params["log"], params["log_before"], int(handover["ts"]))
     return {"handover": handover}
 
 
 def _way(plan: ServicePlan, params: dict) -> dict:
     store, expected, raised = (params[key] or {} for key in ("store", "expected", "raised"))
-    return {"way": judgements.way_by_store(plan, Seen.of(params["lock"]), store, expected, raised, params["starts"])}
+    lock = Lock.if_succeeded(params["lock"])
+    return {"way": decision.decide_by_store(plan, lock, store, expected, raised, params["starts"])}
 
 
 def _left(_plan: ServicePlan, params: dict) -> dict:
     results = (params[key] for key in ("stops", "results"))
-    return failed_service.left(params["way"], params["nodes"], *results)._asdict()
+    left = messages.describe_left(params["way"], params["nodes"], *results)
+    return {"way": left.way, "as_it_was": left.as_it_was, "words": left.words}
 
 
 def _retreat(plan: ServicePlan, params: dict) -> dict:
-    lock = Seen.of(params["lock"])
-    return {"way": reverse_checks.retreat(plan if params["plan"] else None, lock, params["step"], params["direction"])}
+    lock, planned = Lock.if_succeeded(params["lock"]), plan if params["plan"] else None
+    return {"way": decision.decide_by_step(planned, lock, params["step"], params["direction"])}
 
 
 def _given_back(plan: ServicePlan, params: dict) -> dict:
     store, guard = params["store"], (params["run_id"], params["epoch"])
-    reverse_checks.require_given_back(plan, store, params["expected"]["bound"], guard)
-    raise_to = reverse_checks.raise_to(plan, store["bound"], _fresh(params), params["margin"], bool(params["raised"]))
+    rollback.require_given_back(plan, store, params["expected"]["bound"], guard)
+    raise_to = rollback.raise_to(plan, store["bound"], _fresh(params), params["margin"], bool(params["raised"]))
     return {"bound": str(store["bound"]), "raise_to": raise_to and str(raise_to)}
 
 
 _CHECKS = {
-    "planned": lambda plan, _params: judgements.require_planned(plan),
-    "timelock_above": lambda plan, params: judgements.require_timelock_above(plan, _fresh(params)),
+    "planned": lambda plan, _params: migration.require_planned(plan),
+    "timelock_above": lambda plan, params: migration.require_timelock_above(plan, _fresh(params)),
     "nodes": _nodes,
-    "in_time": lambda plan, params: judgements.require_within_limit(plan, params["elapsed"], params["limit"]),
+    "in_time": lambda plan, params: migration.require_within_limit(plan, params["elapsed"], params["limit"]),
     "bound": _bound,
-    "young": lambda _plan, params: {"young": judgements.are_young(params["proofs"], params["max_proof_age"])},
+    "young": lambda _plan, params: {"young": migration.are_young(params["proofs"], params["max_proof_age"])},
     "handed_over": lambda plan, params: {
-        "handover": judgements.handed_over(plan, params["store"], params["expected"], _fresh(params))
+        "handover": migration.handed_over(plan, params["store"], params["expected"], _fresh(params))
     },
-    "may_migrate_itself": lambda plan, params: judgements.may_migrate_itself(
+    "may_migrate_itself": lambda plan, params: migration.may_migrate_itself(
         plan, _evidence(params), params["expected"]
     )._asdict(),
     "migrated_itself": _migrated_itself,
     "way": _way,
     "left": _left,
-    "one_way": lambda _plan, params: reverse_checks.require_one_way(params["lock"]["document"], params["direction"]),
+    "one_way": lambda _plan, params: rollback.require_same_procedure(params["lock"]["document"], params["direction"]),
     "retreat": _retreat,
     "reverse_to": lambda plan, params: {
-        "at_least": str(reverse_checks.reverse_to(plan, _fresh(params), params["margin"]))
+        "at_least": str(rollback.reverse_to(plan, _fresh(params), params["margin"]))
     },
     "given_back": _given_back,
     "uses_bound": _uses_bound,
@@ -109,7 +102,7 @@ _CHECKS = {
         plan, _evidence(params), _fresh(params), params["earlier"], params["later"]
     )._asdict(),
     "other_servers": lambda _plan, params: {"other_servers": in_order(params["used"]) != in_order(params["servers"])},
-    "one_cluster": lambda _plan, params: judgements.require_one_cluster(
+    "one_cluster": lambda _plan, params: migration.require_one_cluster(
         params["nodes"][0], params["used"], params["later"]
     ),
 }
@@ -148,3 +141,15 @@ ARGUMENT_SPEC = {
     "used": {"type": "list", "elements": "str", "default": []},
     "servers": {"type": "list", "elements": "str", "default": []},
 }
+
+
+@operation(ARGUMENT_SPEC)
+def handover_check(caller: Caller, **params: Any) -> Result:
+    """Run the checks in ``that`` in order; see the module's RETURN. Raises the first Refusal."""
+    plan = ServicePlan.of(params["plan"])
+    found = {"changed": False}
+    for name in params["that"]:
+        # The plan names its repair itself. The other checks are told of it by an option.
+        of_check = plan if name == "timelock_above" else plan._replace(repairing=params["repairing"])
+        found.update(_CHECKS[name](of_check, params) or {})
+    return found

@@ -10,38 +10,43 @@ import time
 import traceback
 
 from ..refusal import Refusal
-from .coordinator import STORE_AWAY, Do, Failed, Run
-from .given import OF_NODES, OF_STEPS, Given, Result, Seen
+from ..run.operation import Caller, Failed, Result
+from ..stores.interface import STORE_AWAY
+from .arguments import OF_COORDINATOR
+from .coordinator import Coordinator
+from .given import OF_NODES, Given
+from .results import StepResult
 from .table import TASKS
 
 ARGUMENT_SPEC = {
     "step": {"type": "str", "required": True, "choices": list(TASKS)},
     "turn": {"type": "int"},
     **{name: {"type": "list", "elements": "dict"} for name in OF_NODES},
-    **{name: {"type": "dict"} for name in ("known", *OF_STEPS, "failure", "let_in")},
+    **{name: {"type": "dict"} for name in ("known", "serving", *OF_COORDINATOR)},
 }
 
 
-def handover_step(options: Result, run: Run) -> Result:
-    """Take the step that the ``options`` name; see the module's RETURN.
-
-    What was seen before a failure is returned too: it decides what happens to the service.
-    """
-    task, seen = TASKS[options["step"]], Seen()
-    given = Given.of(options)
-    # A step that has failed for want of the store has waited for it already.
-    patience = 0.0 if given.failure.code == STORE_AWAY else given.known.store_timeout
-    do = Do(run, task.effect, patience, float(given.known.session_wait))
-    failure: Result = {}
+def handover_step(options: Result, task_caller: Caller) -> Result:
+    """Take the step that the ``options`` name; see the module's RETURN."""
+    task, caller = TASKS[options["step"]], Coordinator(task_caller, None)
+    steady_seconds = 0.0
     try:
-        task.take(do, given, seen)
-    except Failed as failed:
-        failure = failed.result
-    except Refusal as refusal:
-        failure = refusal.result()
+        given = Given.of(options)
+        steady_seconds = given.known.steady_seconds
+        # A step that has failed for want of the store has waited for it already.
+        patience = 0.0 if given.failure.code == STORE_AWAY else given.known.store_timeout
+        caller = Coordinator(task_caller, task.effect, patience, float(given.known.session_wait))
+        result = vars(task.take(caller, given) or StepResult())
     except Exception as error:
-        # It has no code, so the outcome counts as unknown.
-        failure = {"failed": True, "msg": f"{options['step']}: {error}", "exception": traceback.format_exc()}
-    more = {"step": do.part_of, "diff": do.diffs}
-    seen.ended, seen.steady_seconds = time.time(), given.known.steady_seconds
-    return {**vars(seen), **failure, "changed": do.changed, **{key: value for key, value in more.items() if value}}
+        result = {**caller.so_far.filled_in(), **_failure(options["step"], error)}
+    more = {key: value for key, value in (("step", caller.part_of), ("diff", caller.diffs)) if value}
+    return {**result, **more, "ended": time.time(), "steady_seconds": steady_seconds, "changed": caller.changed}
+
+
+def _failure(step: str, error: Exception) -> Result:
+    if isinstance(error, Failed):
+        return error.result
+    if isinstance(error, Refusal):
+        return error.result()
+    # It has no code, so the outcome counts as unknown.
+    return {"failed": True, "msg": f"{step}: {error}", "exception": traceback.format_exc()}

@@ -2,44 +2,54 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the coordinator of a service does at the end of a rehearsal."""
+"""The steps with which a rehearsal ends."""
 
 from __future__ import annotations
 
 import time
 from collections.abc import Sequence
 
+from ..operations.timestamp_info import timestamp_info
 from ..planning.facts import REHEARSED, ROLLING
 from ..refusal import Refusal
-from .checks.migration import proofs_of_nodes, way_by_store
-from .coordinator import Do, down_for, read_store, write_down
-from .given import Given, Result, Seen
+from ..run.operation import Result
+from .checks.migration import proofs_of_nodes
+from .coordinator import (
+    Coordinator,
+    seconds_down,
+    update_record,
+)
+from .failure.decision import PUT_BACK, decide_by_store
+from .given import Given
+from .results import (
+    Decision,
+    Released,
+)
 from .rolling import require_all_back
 
 
-def as_before(do: Do, given: Given, seen: Seen) -> None:
+def as_before(caller: Coordinator, given: Given) -> Decision:
     """Require that every hold has held, and name the ``nodes`` to start, if the store is still as it was read."""
     known = given.known
-    with do.as_part_of("try_hold"):
+    with caller.as_part_of("try_hold"):
         proofs_of_nodes(known.nodes, given.tried)
-    store = read_store(do, known)
-    way = way_by_store(given.plan, given.lock, store, given.read.store, raised={}, starts=[])
-    if way != "back":
+    store = timestamp_info(caller, kvs=known.kvs)
+    if decide_by_store(given.plan, given.lock, store, given.bound.store, raised={}, starts=[]) != PUT_BACK:
         found = (
-            f"The bound after the stop (TS) was {given.read.ts}, and the store is {store['state']} now, with the"
+            f"The bound after the stop (TS) was {given.bound.ts}, and the store is {store['state']} now, with the"
             f" bound {store['bound']}."
         )
         raise Refusal("bound-moved", found)
-    seen.way, seen.nodes = way, known.nodes
+    return Decision(way=PUT_BACK, nodes=list(known.nodes))
 
 
-def rehearsal_report(do: Do, given: Given, seen: Seen) -> None:
+def rehearsal_report(caller: Coordinator, given: Given) -> Released:
     """Require that every node serves again, then record what was measured and release the lock."""
     known, rolling = given.known, given.plan.rehearsal == ROLLING
     if rolling:
-        require_all_back(do, given)
+        require_all_back(caller, given)
     else:
-        with do.as_part_of("start_as_before"):
+        with caller.as_part_of("start_as_before"):
             proofs_of_nodes(known.nodes, given.put_back)
     _require_unchanged(known.nodes, given.put_back)
     rehearsed = {
@@ -47,10 +57,10 @@ def rehearsal_report(do: Do, given: Given, seen: Seen) -> None:
         "run_id": known.run_id,
         "restart_seconds": round(_slowest(given.stopped) + _slowest(given.put_back), 1),
         # A migration does not try the hold.
-        "outage_seconds": None if rolling else round(down_for(known) - _slowest(given.tried), 1),
+        "outage_seconds": None if rolling else round(seconds_down(known) - _slowest(given.tried), 1),
     }
     end = {"unfinished": False, "outcome": REHEARSED, "rehearsal": None, "rehearsed": rehearsed}
-    seen.epoch = write_down(do, known, "released", changes=end)["epoch"]
+    return Released.of(update_record(caller, known, "released", changes=end))
 
 
 def _require_unchanged(nodes: Sequence[str], starts: Sequence[Result]) -> None:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the coordinator of a service does in a rolling restart: for a new list of servers, and in a rehearsal."""
+"""The steps of a rolling restart: for a new list of servers, and in a rehearsal."""
 
 from __future__ import annotations
 
@@ -11,54 +11,64 @@ from itertools import chain
 
 from ..planning.facts import NEW_LIST
 from ..refusal import Refusal
+from ..run.operation import Result
 from ..timelock.servers import in_order
 from .checks.migration import proofs_of_nodes, require_one_cluster, require_timelock_above
-from .coordinator import Do, ask_timelock, write_down
-from .given import Given, Result, Seen
+from .coordinator import (
+    Coordinator,
+    ask_timelock,
+    update_record,
+)
+from .given import Given
+from .results import (
+    Intent,
+    Released,
+    Turn,
+)
 
 _AGAIN = "No other node was stopped. Run {} again, which begins with the nodes that do not serve."
 
 
-def prepare_list(do: Do, given: Given, seen: Seen) -> None:
+def prepare_list(caller: Coordinator, given: Given, intent: Intent) -> None:
     """Record the new list, and check that it leads to the counter that the nodes use.
 
     The run is not on record as unfinished: every node goes on with the same counter, whichever list it has.
     """
     known, servers = given.known, given.known.timelock["servers"]
-    seen.document = write_down(do, known, changes={"new_list": servers})["document"]
-    fresh = ask_timelock(do, known)
+    intent.document = update_record(caller, known, changes={"new_list": servers})["document"]
+    fresh = ask_timelock(caller, known)
     require_timelock_above(given.plan, fresh["fresh_timestamp"])
     for node, used in given.plan.used_servers.items():
         if in_order(list(used)) != in_order(servers):
             require_one_cluster(node, used, fresh)
 
 
-def turn(do: Do, given: Given, seen: Seen) -> None:
+def turn(caller: Coordinator, given: Given) -> Turn:
     """Give the next ``turn``, if the nodes before it are back. No node that serves stops beside one that does not."""
     turns = given.plan.turns
-    sights = _sights_after(do, given, turns[: given.turn])
+    sights = _sights_after(caller, given, turns[: given.turn])
     if any(sights[node]["serves"] for node in turns[given.turn]):
         _require_serving(given, sights)
-    seen.turn = given.turn
+    return Turn(turn=given.turn)
 
 
-def require_all_back(do: Do, given: Given) -> None:
+def require_all_back(caller: Coordinator, given: Given) -> None:
     """Refuse unless every node has had its turn, and all serve now."""
-    _require_serving(given, _sights_after(do, given, given.plan.turns))
+    _require_serving(given, _sights_after(caller, given, given.plan.turns))
 
 
-def list_report(do: Do, given: Given, seen: Seen) -> None:
+def list_report(caller: Coordinator, given: Given) -> Released:
     """Require that every node serves, then record the list and release the lock."""
-    require_all_back(do, given)
+    require_all_back(caller, given)
     end = {"servers": given.known.timelock["servers"], "new_list": None}
-    seen.epoch = write_down(do, given.known, "released", changes=end)["epoch"]
+    return Released.of(update_record(caller, given.known, "released", changes=end))
 
 
-def _sights_after(do: Do, given: Given, turns: Sequence[Sequence[str]]) -> Mapping[str, Result]:
+def _sights_after(caller: Coordinator, given: Given, turns: Sequence[Sequence[str]]) -> Mapping[str, Result]:
     """Whether each node serves. Refuses with the first thing that went wrong in one of ``turns``."""
     nodes = given.known.nodes
     after_stop = [given.started] if given.known.direction == NEW_LIST else [given.tried, given.put_back]
-    with do.as_part_of("node_by_node"):
+    with caller.as_part_of("node_by_node"):
         for node in chain.from_iterable(turns):
             parts = ([given.stopped] if node in given.plan.nodes_to_stop else []) + after_stop
             proofs_of_nodes([node] * len(parts), [part[nodes.index(node)] for part in parts])

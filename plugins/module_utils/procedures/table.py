@@ -14,18 +14,20 @@ from typing import NamedTuple
 
 from ..planning.checks.client_migration import AUTOMATED
 from ..planning.facts import MIGRATE, MOVES, NEW_LIST, REHEARSE, RENAME, REVERSE, ROLLING
-from . import fence, first_wave, migrate, rehearsal, rolling
-from . import rollback as reverse
+from ..planning.service_plan import ServicePlan, service_plans
+from . import automated, fence, first_wave, leave_namespace, migrate, prepare, rehearsal, rename, rollback, rolling
 from .arguments import ALL, FIRST, LATER, TO_STOP
-from .coordinator import Do
-from .failure import steps as put_back
-from .given import Given, Seen
+from .coordinator import Coordinator
+from .failure import steps as failure
+from .failure.decision import FIRST_STARTS
+from .given import Given
+from .results import StepResult
 
 
 class Task(NamedTuple):
     """One task of the coordinator. handover_step knows it by the name of its function."""
 
-    take: Callable[[Do, Given, Seen], None]
+    take: Callable[[Coordinator, Given], StepResult | None]
     effect: str | None = None
     """The only module by which it may change something."""
     nodes: str = TO_STOP
@@ -48,7 +50,7 @@ PUT_BACK = "put_back"
 
 STEPS = {
     "prepare": Step(
-        "Prepare", "Prepare", (Task(migrate.lock, _RECORD), Task(migrate.prepare, _RECORD), Task(migrate.staged))
+        "Prepare", "Prepare", (Task(prepare.lock, _RECORD), Task(prepare.prepare, _RECORD), Task(prepare.staged))
     ),
     "stop": Step("Hold, stop, prove offline", "Hold and stop", (Task(fence.gone), Task(fence.shut_out, _LOGIN))),
     "read": Step("Read TS", "Read TS", (Task(migrate.read, _RECORD),)),
@@ -60,30 +62,30 @@ STEPS = {
     ),
     "own_migration": Step(
         "Configure, restart one node, and see how it has migrated", "Own migration",
-        (Task(migrate.let_migrate, _RECORD), Task(migrate.migrated, None, FIRST)),
+        (Task(automated.let_migrate, _RECORD), Task(automated.migrated, None, FIRST)),
     ),
     "restart_others": Step("Configure and restart the other nodes", "Restart others"),
     "report": Step("Report", "Report", (Task(migrate.report, _RECORD, LATER),)),
 
-    "quiet_stop": Step("Hold, stop, prove offline", "Hold and stop", (Task(reverse.quiet_stop),)),
+    "quiet_stop": Step("Hold, stop, prove offline", "Hold and stop", (Task(leave_namespace.quiet_stop),)),
     "reverse_configure": Step("Configure for embedded timestamps", "Configure"),
     "reverse_restore": Step(
         "Make the bound live, above TimeLock", "Restore",
-        (Task(reverse.reverse_restore, _RESTORE), Task(reverse.reverse_raise, _RESTORE), Task(fence.let_in, _LOGIN)),
+        (Task(rollback.reverse_restore, _RESTORE), Task(rollback.reverse_raise, _RESTORE), Task(fence.let_in, _LOGIN)),
     ),
-    "reverse_start_first": Step("Start the nodes", "Start", (Task(reverse.reverse_start_first, None, FIRST),)),
+    "reverse_start_first": Step("Start the nodes", "Start", (Task(rollback.reverse_start_first, None, FIRST),)),
     "reverse_start_others": Step(
-        "See that all nodes serve", "All serve", (Task(reverse.reverse_start_others, None, FIRST),)
+        "See that all nodes serve", "All serve", (Task(rollback.reverse_start_others, None, FIRST),)
     ),
     "reverse_report": Step(
         "Open the store, and report", "Open, report",
-        (Task(reverse.reverse_open, _RESTORE), Task(reverse.reverse_report, _RECORD)),
+        (Task(rollback.reverse_open, _RESTORE), Task(rollback.reverse_report, _RECORD)),
     ),
 
     "rename_read": Step(
-        "Take the last timestamp of the old namespace", "Read the last", (Task(reverse.rename_read, _RECORD),)
+        "Take the last timestamp of the old namespace", "Read the last", (Task(rename.rename_read, _RECORD),)
     ),
-    "rename_read_back": Step("Read back", "Read back", (Task(reverse.rename_read_back),)),
+    "rename_read_back": Step("Read back", "Read back", (Task(rename.rename_read_back),)),
     "rename_report": Step("Report", "Report"),
 
     "node_by_node": Step("Restart one node after the other", "Node by node", (Task(rolling.turn, None, ALL),)),
@@ -94,14 +96,14 @@ STEPS = {
 
     "give_up": Step(
         "Give up the start on TimeLock", "Give up",
-        (Task(put_back.give_up, _INVALIDATE), Task(put_back.unlock, _RECORD)),
+        (Task(failure.give_up, _INVALIDATE), Task(failure.unlock, _RECORD)),
     ),
     "prepare_back": Step("Prepare the rollback", "Prepare rollback"),
     "steady": Step(
         "See that the nodes stay up", "Stay up", (Task(first_wave.watch), Task(first_wave.steady, None, ALL))
     ),
     PUT_BACK: Step(
-        "Put back", "Put back", (Task(put_back.put_back, _RESTORE, ALL), Task(put_back.leave, _RECORD, ALL))
+        "Put back", "Put back", (Task(failure.put_back, _RESTORE, ALL), Task(failure.leave, _RECORD, ALL))
     ),
 }  # fmt: skip
 """The steps by the name that the journal has for them."""
@@ -112,7 +114,7 @@ SHORT = {name: step.short for name, step in STEPS.items()}
 
 STOPS = ("stop", "quiet_stop")
 
-STARTS = (*put_back.FIRST_STARTS, "reverse_start_first", "start_as_before")
+STARTS = (*FIRST_STARTS, "reverse_start_first", "start_as_before")
 """The steps that end an outage."""
 
 TURN_BACK = "turn back"
@@ -153,13 +155,13 @@ def steps_of(way: str) -> list:
 
 def service_ways(services: Mapping[str, Mapping], repair: bool) -> dict[str, str]:
     """The way of each service that its plan moves. A ``repair`` is never left to the client."""
-    return {name: _way_to_take(plan, repair) for name, plan in services.items() if plan["todo"] in MOVES}
+    return {name: _way_to_take(plan, repair) for name, plan in service_plans(services).items() if plan.todo in MOVES}
 
 
-def _way_to_take(plan: Mapping, repair: bool) -> str:
-    if plan["rehearsal"] == ROLLING:
+def _way_to_take(plan: ServicePlan, repair: bool) -> str:
+    if plan.rehearsal == ROLLING:
         return ROLLING
-    return AUTOMATED if plan["todo"] == MIGRATE and plan["migration"] == AUTOMATED and not repair else plan["todo"]
+    return AUTOMATED if plan.todo == MIGRATE and plan.migration == AUTOMATED and not repair else plan.todo
 
 
 def way_of(todo: str, reached: list) -> str:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 
-from ..planning.checks.inventory import unusable_host_names
+from ..addresses import unusable_host_names
 from ..refusal import Refusal
 from ..timelock.servers import majority
 from .admin_port import LOOPBACK

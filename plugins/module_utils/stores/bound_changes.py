@@ -6,12 +6,24 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import asdict
+from typing import NamedTuple
 
 from ..bound import ACTIVE, StoreState, out_of_range
 from ..proofs import Guard, guard_of, require_offline, require_timelock
 from ..refusal import CODES, Refusal
 from .interface import Change, Record, Store
+
+
+class Proofs(NamedTuple):
+    """The options of arguments.PROOFS. ``accept_unproven`` is the operator's reason to do without missing proofs."""
+
+    nodes: Sequence[str]
+    offline: Sequence[dict]
+    timelock: dict | None
+    accept_unproven: str | None
+    max_age: float
 
 
 def require_usable(state: StoreState) -> None:
@@ -75,19 +87,19 @@ def next_bound(state: StoreState, at_least: int, record: Record | None) -> int:
     return number
 
 
-def require_proofs(store: Store, params: dict, above: int | None) -> Guard | None:
-    """Refuse unless ``params`` (arguments.PROOFS) prove all nodes offline, and TimeLock above ``above``.
+def require_proofs(store: Store, proofs: Proofs, above: int | None) -> Guard | None:
+    """Refuse unless the ``proofs`` show all nodes offline, and TimeLock above ``above``.
 
     ``above`` is None if no proof of TimeLock is required. ``accept_unproven`` waives missing proofs, but given proofs
     are still checked. Returns the lock under which the proofs were taken, or None without proofs.
     """
-    waived = bool(params["accept_unproven"])
-    timelock, offline = params["timelock_proof"], params["offline_proofs"]
+    waived = bool(proofs.accept_unproven)
+    timelock, offline = proofs.timelock, list(proofs.offline)
     guard = guard_of(([timelock] if timelock else []) + offline)
     identity = store.identity()
     if timelock or (above is not None and not waived):
-        require_timelock(timelock, identity, -1 if above is None else above, params["max_proof_age"])
-    require_offline(params["nodes"], offline, identity, params["max_proof_age"], waived)
+        require_timelock(timelock, identity, -1 if above is None else above, proofs.max_age)
+    require_offline(list(proofs.nodes), offline, identity, proofs.max_age, waived)
     return guard
 
 
@@ -96,14 +108,14 @@ def describe(state: StoreState) -> dict:
     return {"state": state.state, "bound": state.bound, "backup": state.backup, "guarded": state.guarded}
 
 
-def change_result(change: Change, params: dict) -> dict:
+def change_result(change: Change, proofs: Proofs) -> dict:
     """What an effect did, as a module returns it."""
     return {
         "changed": change.changed,
         "before": describe(change.before),
         **describe(change.after),
         "diff": {"before": describe(change.before), "after": describe(change.after)},
-        "accepted_unproven": params["accept_unproven"],
+        "accepted_unproven": proofs.accept_unproven,
         "standbys": [asdict(standby) for standby in change.standbys],
     }
 

@@ -13,6 +13,9 @@ from ..proofs import Guard
 from ..refusal import Refusal
 from .punch import ROWS_OF_A_TIME, ROWS_OF_MINUTES, Punch, millis_of, newest_of
 
+STORE_AWAY = "kvs-unreachable"
+"""The code of a refusal that may pass by itself."""
+
 PUNCH_TABLE = "punch table"
 """The source in ``Store.corroboration`` that clients write to, whichever timestamp service they use."""
 

@@ -7,30 +7,32 @@
 from __future__ import annotations
 
 from contextlib import ExitStack
+from functools import partial
 
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
 
 from ...module_utils.printable import printable
 from ...module_utils.refusal import Refusal
 from ...module_utils.route import taking
-from ...module_utils.run.operation import attempt
+from ...module_utils.run.operation import Call, Caller, Result, attempt
 from ..supported_core import require_supported_core
+from .journalled import TaskJournal
+from .node_action import COLLECTION
 from .reconnecting import Reconnecting
 from .ssh_route import SshWay
+from .task_caller import TaskCaller
 
 require_supported_core()
 
 
 class OperationAction(Reconnecting):
-    """Base of the actions whose module has the same name, options and operation.
+    """Base of the actions whose module has the same name and operation, and of handover_step.
 
     If the task is delegated to ``timelock_via``, the operation still runs here, and connects through that host. For any
     other host or user, the module itself runs, unless ``needs_the_delegate`` is False: an operation that reads only its
     arguments always runs here.
     """
 
-    argument_spec: dict = {}
-    rules: dict = {}
     operation = None
     needs_the_delegate = True
 
@@ -43,15 +45,21 @@ class OperationAction(Reconnecting):
         return result
 
     def perform(self, task_vars: dict) -> dict:
-        """The result of the operation with the task's arguments, wherever it runs."""
-        if not (self.needs_the_delegate and self._is_elsewhere()):
-            return self._here()
-        via = task_vars.get("timelock_via") and self._templar.template(task_vars["timelock_via"])
-        return self._by_way_of(via) if via and via == self._task.delegate_to else self._on_the_delegate(task_vars)
+        """The result of the operation with the task's arguments."""
+        return attempt(type(self).operation, self._task.args, self.caller(task_vars))
 
-    def _here(self) -> dict:
-        _validated, params = self.validate_argument_spec(self.argument_spec, **self.rules)
-        return attempt(type(self).operation, params, bool(self._task.check_mode))
+    def caller(self, task_vars: dict) -> Caller:
+        """The caller for this task's operations."""
+        check_mode = bool(self._task.check_mode)
+        journal = TaskJournal.of(task_vars, self._templar.template, check_mode)
+        return TaskCaller(check_mode, journal, partial(self._run_call, task_vars))
+
+    def _run_call(self, task_vars: dict, call: Call) -> Result:
+        if not (self.needs_the_delegate and self._is_elsewhere()):
+            return call.run(bool(self._task.check_mode))
+        via = task_vars.get("timelock_via") and self._templar.template(task_vars["timelock_via"])
+        is_via = via and via == self._task.delegate_to
+        return self._run_through(via, call) if is_via else self._on_the_delegate(task_vars, call)
 
     def _is_elsewhere(self) -> bool:
         """Whether the task runs on another host or as another user.
@@ -62,7 +70,7 @@ class OperationAction(Reconnecting):
         as_another = self._play_context.become and (self._task.become or not self._task.delegate_to)
         return self._connection.transport != "local" or bool(as_another)
 
-    def _by_way_of(self, host: str) -> dict:
+    def _run_through(self, host: str, call: Call) -> dict:
         """Run the operation here, with its connections forwarded through the delegate ``host``."""
         if self._connection.transport != "ssh":
             found = f"timelock_via is {host}, which Ansible reaches by {self._connection.transport}, and not by ssh."
@@ -75,16 +83,16 @@ class OperationAction(Reconnecting):
                 do = "Make that host reachable (timelock_via names it), then run again."
                 return Refusal("node-lost", found, do).result()
             with taking(way):
-                return self._here()
+                return call.run(bool(self._task.check_mode))
 
-    def _on_the_delegate(self, task_vars: dict) -> dict:
+    def _on_the_delegate(self, task_vars: dict, call: Call) -> dict:
         """Run the module on the delegate.
 
         An unreachable delegate becomes a refusal with an unknown outcome. Otherwise Ansible would drop the host that
         has to put the service back.
         """
         try:
-            return self._execute_module(task_vars=task_vars)
+            return self._execute_module(f"{COLLECTION}.{call.module}", call.arguments, task_vars=task_vars)
         except AnsibleConnectionFailure as error:
             where = self._task.delegate_to or task_vars["inventory_hostname"]
             found = f"The delegate host {where} does not answer: {printable(str(error)).rstrip('.')}."

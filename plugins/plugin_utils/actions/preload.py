@@ -11,7 +11,6 @@ when the task ends, and Ansible keeps no compiled code of a collection.
 from __future__ import annotations
 
 import gc
-from collections.abc import Iterable
 from contextlib import suppress
 from importlib import import_module
 
@@ -21,7 +20,7 @@ from ansible.plugins.loader import filter_loader, test_loader
 _PLUGINS = "ansible_collections.atlasdb.timelock.plugins"
 
 
-def preload(plugins: Iterable[str]) -> None:
+def preload(*plugins: str) -> None:
     """Load Ansible's filters and tests, and the collection's ``plugins``, such as ``filter.fleet``."""
     # Only a run has workers: a linter imports actions too.
     if not context.CLIARGS.get("forks"):

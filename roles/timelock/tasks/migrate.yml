@@ -35,7 +35,7 @@
   when: timelock_goes_on
 
 - name: Put back a service that has failed so far
-  ansible.builtin.include_tasks: failure/put_back.yml
+  ansible.builtin.include_tasks: failure/decide.yml
   vars: {timelock_step: put_back}
   run_once: "{{ timelock_is_alone and not timelock_has_failed }}"
   when: [timelock_has_failed, timelock_awaits_put_back]
@@ -60,10 +60,16 @@
   vars: {timelock_step: report}
   when: timelock_goes_on
 
-- name: After a failure, put the service back, roll it back, or leave it held
+- name: After a failure, put the service back or leave it held
+  ansible.builtin.include_tasks: failure/decide.yml
+  vars: {timelock_step: put_back}
+  run_once: "{{ timelock_is_alone and not timelock_has_failed }}"
+  when: [timelock_has_failed, timelock_awaits_put_back]
+
+- name: Roll back if no node has come to serve on TimeLock
   ansible.builtin.include_tasks: failure/roll_back.yml
   run_once: "{{ timelock_is_alone and not timelock_has_failed }}"
-  when: timelock_has_failed
+  when: [timelock_has_failed, timelock_rolls_back]
 
 - name: See that the first wave stays up
   ansible.builtin.include_tasks: steps/first_wave.yml

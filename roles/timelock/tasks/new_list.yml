@@ -31,7 +31,7 @@
     - timelock_known.plan.up[inventory_hostname]
 
 - name: After a failure, put the service back or leave it held
-  ansible.builtin.include_tasks: failure/put_back.yml
+  ansible.builtin.include_tasks: failure/decide.yml
   vars: {timelock_step: put_back}
   when: timelock_awaits_put_back
 

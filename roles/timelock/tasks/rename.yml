@@ -38,7 +38,7 @@
   when: timelock_goes_on
 
 - name: Put back a service that has failed so far
-  ansible.builtin.include_tasks: failure/put_back.yml
+  ansible.builtin.include_tasks: failure/decide.yml
   vars: {timelock_step: put_back}
   when: timelock_awaits_put_back
 
@@ -58,9 +58,14 @@
   vars: {timelock_step: rename_report}
   when: timelock_goes_on
 
-- name: After a failure, put the service back, rename it back, or leave it held
+- name: After a failure, put the service back or leave it held
+  ansible.builtin.include_tasks: failure/decide.yml
+  vars: {timelock_step: put_back}
+  when: timelock_awaits_put_back
+
+- name: Rename back if no node has come to serve with the new namespace
   ansible.builtin.include_tasks: failure/roll_back.yml
-  when: timelock_has_failed
+  when: timelock_rolls_back
 
 - name: See that the first wave stays up
   ansible.builtin.include_tasks: steps/first_wave.yml

@@ -23,7 +23,7 @@
   when: timelock_goes_on
 
 - name: Put back a service that has failed so far
-  ansible.builtin.include_tasks: failure/put_back.yml
+  ansible.builtin.include_tasks: failure/decide.yml
   vars: {timelock_step: put_back}
   when: timelock_awaits_put_back
 
@@ -54,7 +54,7 @@
   when: timelock_goes_on
 
 - name: After a failure, put the service back or leave it held
-  ansible.builtin.include_tasks: failure/put_back.yml
+  ansible.builtin.include_tasks: failure/decide.yml
   vars: {timelock_step: put_back}
   when: timelock_awaits_put_back
 

@@ -82,13 +82,14 @@ timelock_goes_on: "{{ timelock_has_begun and not timelock_has_failed and timeloc
 timelock_awaits_put_back: >-
   {{ timelock_has_failed and timelock_coordinator in ansible_play_hosts
      and timelock_of_coordinator.timelock_left | default(none) is falsy }}
+timelock_rolls_back: "{{ timelock_of_coordinator.timelock_left.turns_back | default(false) }}"
 timelock_opens_second_wave: >-
   {{ timelock_goes_on and not timelock_has_turned | default(false) and timelock_steady_seconds | float > 0
      and hostvars['localhost'].timelock_sizes | length > 1
      and timelock_coordinator in hostvars['localhost'].timelock_order[:hostvars['localhost'].timelock_sizes[0]] }}
 # The proof that store and TimeLock were read back. Without it a node refuses to start on TimeLock.
 timelock_handover: >-
-  {{ (timelock_of_coordinator.timelock_handed_over | default(timelock_of_coordinator.timelock_after)).handover
+  {{ (timelock_of_coordinator.timelock_handed_over | default(timelock_of_coordinator.timelock_read_back)).handover
      | default({}) }}
 
 # The nodes divide the store's hosts among them, to look at them in parallel.

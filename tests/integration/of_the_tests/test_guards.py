@@ -153,7 +153,7 @@ GUARDS = {
         f"{UNITS}/procedures/test_handover_check.py",
     ),
     "no_node_goes_back_to_a_store_below_what_was_read_of_it": Guard(
-        "procedures/checks/migration.py", "_number(store) < _read_before(plan, expected)",
+        "procedures/failure/decision.py", "number_of(store) < _highest_read(plan, expected)",
         f"{UNITS}/procedures/test_handover_check.py",
     ),
     "a_node_starts_only_with_the_handover_of_its_own_run": Guard(
@@ -214,7 +214,8 @@ GUARDS = {
         "node/files/config_in_use.py", "if read and (keeper", OWNERSHIP, "if False and (keeper",
     ),
     "the_replication_must_bear_it": Guard(
-        "planning/checks/store_checks.py", "concerned and finding.code and not deferred", f"{PLAN}/test_replication.py",
+        "planning/checks/store_checks.py", "concerned and finding.code and not deferred",
+        f"{PLAN}/checks/test_replication.py",
     ),
     "the_probe_of_the_ports_must_see_the_node": Guard(
         "planning/checks/node_checks.py", "if silent:", f"{PLAN}/test_fleet_plan.py", "if False:",
@@ -224,51 +225,53 @@ GUARDS = {
         f"{PLAN}/test_fleet_plan.py", "[]",
     ),
     "a_node_must_get_through_to_timelock": Guard(
-        "planning/checks/reach_checks.py", "if finding.weight == FAILS:", f"{PLAN}/test_reach_checks.py", "if False:",
+        "planning/checks/reach_checks.py", "if finding.weight == FAILS:", f"{PLAN}/checks/test_reach_checks.py",
+        "if False:",
     ),
     "the_plan_makes_no_namespace": Guard(
         "operations/fleet_plan.py", "if name in listed", f"{UNITS}/operations/test_fleet_plan.py", "",
     ),
     "check_mode_asks_for_no_namespace": Guard(
-        "operations/fleet_plan.py", " and not check_mode", f"{UNITS}/operations/test_fleet_plan.py", "",
+        "operations/fleet_plan.py", " and not caller.check_mode", f"{UNITS}/operations/test_fleet_plan.py", "",
     ),
     "the_namespace_of_a_service_that_another_run_holds_is_left_alone": Guard(
         "planning/checks/timelock_checks.py", "record.holder_of_another(take_over, holder_gone) is None",
-        f"{PLAN}/test_own_namespaces.py", "True",
+        f"{PLAN}/checks/test_own_namespaces.py", "True",
     ),
     "a_namespace_of_somebody_else_is_not_used": Guard(
         "planning/checks/timelock_checks.py", "listed and not (own or used_already or service.request.adopt_namespace)",
         f"{PLAN}/test_fleet_plan.py",
     ),
     "a_service_that_has_changed_since_the_plan_is_refused": Guard(
-        "planning/checks/kept_plan.py", "before.get(key) != now[key]", f"{PLAN}/test_applied.py",
+        "planning/checks/kept_plan.py", "before.get(key) != now[key]", f"{PLAN}/checks/test_kept_plan.py",
     ),
     "no_way_begins_while_another_is_unfinished": Guard(
-        "planning/checks/store_checks.py", "unfinished_other_way(service) or ", f"{PLAN}/test_reverse.py", "",
+        "planning/checks/store_checks.py", "unfinished_other_way(service) or ", f"{PLAN}/procedures/test_rollback.py",
+        "",
     ),
     "a_timelock_that_answers_is_not_lost": Guard(
-        "planning/procedures/rollback.py", "service.fresh_timestamp is not None", f"{PLAN}/test_reverse.py",
+        "planning/procedures/rollback.py", "service.fresh_timestamp is not None", f"{PLAN}/procedures/test_rollback.py",
     ),
     "the_number_for_a_lost_timelock_is_above_all_that_is_known": Guard(
-        "planning/procedures/rollback.py", "above and not service.live", f"{PLAN}/test_reverse.py",
+        "planning/procedures/rollback.py", "above and not service.live", f"{PLAN}/procedures/test_rollback.py",
     ),
     "no_number_is_needed_only_if_every_node_is_still_held": Guard(
-        "planning/checks/timelock_checks.py", " and held and ", f"{PLAN}/test_lost_timelock.py", " and ",
+        "planning/checks/timelock_checks.py", " and held and ", f"{PLAN}/procedures/test_lost_timelock.py", " and ",
     ),
     "another_list_has_a_server_that_the_nodes_use": Guard(
-        "planning/procedures/server_list.py", "not in_common(used, named)", f"{PLAN}/test_server_list.py",
+        "planning/procedures/server_list.py", "not in_common(used, named)", f"{PLAN}/procedures/test_server_list.py",
     ),
     "a_rename_stops_every_node": Guard(
-        "planning/procedures/rename.py", "stop=tuple(service.names)", f"{PLAN}/test_rename.py", "stop=()",
+        "planning/procedures/rename.py", "stop=tuple(service.names)", f"{PLAN}/procedures/test_rename.py", "stop=()",
     ),
     "a_repair_takes_no_node_for_gone_without_a_word": Guard(
-        "planning/checks/manual_migration.py", "if not names:", f"{PLAN}/test_manual_migration.py", "if True:",
+        "planning/checks/manual_migration.py", "if not names:", f"{PLAN}/checks/test_manual_migration.py", "if True:",
     ),
     "a_repair_needs_a_timelock_that_nobody_has_used": Guard(
-        "planning/checks/numbers.py", 'reached <= int(source["number"])', f"{PLAN}/test_manual_migration.py",
+        "planning/checks/numbers.py", 'reached <= int(source["number"])', f"{PLAN}/checks/test_manual_migration.py",
     ),
     "a_repair_of_the_backup_holds_every_node": Guard(
-        "planning/procedures/migrate.py", "if misplaced or ", f"{PLAN}/test_manual_migration.py", "if ",
+        "planning/procedures/migrate.py", "if misplaced or ", f"{PLAN}/checks/test_manual_migration.py", "if ",
     ),
     "a_node_that_is_down_was_seen_running": Guard("planning/checks/node_checks.py", "node.was_seen and ", NEXT, ""),
     "a_node_that_is_down_was_seen_at_the_store": Guard(
@@ -360,19 +363,19 @@ GUARDS = {
         "complete",
     ),
     "every_host_of_cassandra_must_have_been_looked_at": Guard(
-        "cluster_sessions.py", "if not missing:", f"{UNITS}/stores/clients/test_sessions.py", "if True:",
+        "stores/clients/sessions.py", "if not missing:", f"{UNITS}/stores/clients/test_sessions.py", "if True:",
     ),
     "every_client_of_a_pooler_counts": Guard(
-        "pooler_sessions.py", "direct + pooled", f"{PLAN}/test_session_way.py", "direct",
+        "stores/clients/poolers.py", "direct + pooled", f"{PLAN}/sessions/test_route.py", "direct",
     ),
     "every_session_that_is_not_the_poolers_own_counts": Guard(
-        "pooler_sessions.py", "direct + pooled", f"{PLAN}/test_session_way.py", "pooled",
+        "stores/clients/poolers.py", "direct + pooled", f"{PLAN}/sessions/test_route.py", "pooled",
     ),
     "a_new_session_is_the_poolers_only_from_its_host": Guard(
-        "pooler_sessions.py", "return from_there and", f"{PLAN}/test_session_way.py", "return",
+        "stores/clients/poolers.py", "return from_there and", f"{PLAN}/sessions/test_route.py", "return",
     ),
     "a_pooler_that_no_node_uses_is_asked": Guard(
-        "planning/sessions/spare_poolers.py", "self._consoles or self._ports", f"{PLAN}/test_session_way.py"
+        "planning/sessions/spare_poolers.py", "self._consoles or self._ports", f"{PLAN}/sessions/test_route.py"
     ),
     "a_proof_of_the_sessions_is_of_this_database": Guard(
         "proofs.py", '            later_identity(proof.get("kvs_identity") or {}, identity)', f"{UNITS}/test_proofs.py",
@@ -414,13 +417,12 @@ GUARDS = {
         'first["fresh_timestamp"] > 0',
     ),
     "no_client_has_written_down_a_timestamp_while_all_is_quiet": Guard(
-        "operations/timestamp_info.py", "if written:",
+        "operations/timestamp_info.py", "if punch:",
         f"{MODULES}::test_a_client_that_writes_down_a_timestamp_when_none_is_to_run_is_noticed_whatever_its_counter",
         "if False:",
     ),
     "the_invalidation_wants_its_proofs": Guard(
-        "stores/bound_changes.py",
-        'require_offline(params["nodes"], offline, identity, params["max_proof_age"], waived)',
+        "stores/bound_changes.py", "require_offline(list(proofs.nodes), offline, identity, proofs.max_age, waived)",
         f"{MODULES}::test_without_what_it_depends_on_no_bound_is_invalidated", "pass",
     ),
     "the_invalidation_wants_timelock_above_the_bound": Guard(
@@ -443,7 +445,7 @@ GUARDS = {
         "stores/lock.py", "planned is not None and epoch != planned", CASSANDRA,
     ),
     "a_lock_is_taken_without_asking_only_from_the_same_user_and_boot": Guard(
-        "run_holder.py", 'not shares("user", "boot_id")', f"{UNITS}/run/test_holder.py",
+        "run/holder.py", 'not shares("user", "boot_id")', f"{UNITS}/run/test_holder.py",
     ),
     "cassandra_is_read_at_serial": Guard("stores/cassandra/store.py", ", serial=True", CASSANDRA, ""),
     "the_invalidation_on_cassandra_compares_the_bound": Guard(
@@ -468,15 +470,15 @@ GUARDS = {
     ),
     "a_bound_is_made_live_only_when_every_node_is_configured": Guard(
         "operations/timestamp_restore.py",
-        'require_each(CONFIGURED, params["nodes"], proofs, params["max_proof_age"], waived)',
+        "require_each(CONFIGURED, nodes, node_proofs, max_proof_age, bool(accept_unproven))",
         f"{EFFECTS}::test_a_bound_is_made_live_only_with_this_runs_proof_that_every_node_is_configured", "pass",
     ),
     "a_live_bound_is_above_what_timelock_has_issued": Guard(
-        "operations/timestamp_restore.py", 'max(at_least, int(params["timelock_proof"]["fresh_timestamp"]))',
-        f"{MODULES}::test_the_way_back_ends_above_what_timelock_issued", "at_least",
+        "operations/timestamp_restore.py", 'max(minimum, int(timelock_proof["fresh_timestamp"]))',
+        f"{MODULES}::test_the_way_back_ends_above_what_timelock_issued", "minimum",
     ),
     "a_store_is_opened_only_when_every_node_serves": Guard(
-        "operations/timestamp_restore.py", 'require_each(SERVING, params["nodes"]',
+        "operations/timestamp_restore.py", "require_each(SERVING, proofs.nodes",
         f"{EFFECTS}::test_a_store_is_opened_only_when_every_node_serves_and_is_not_invalidated_before",
         "require_each(SERVING, []",
     ),
@@ -485,55 +487,51 @@ GUARDS = {
         f"{EFFECTS}::test_a_rollback_does_not_move_a_bound_that_embedded_nodes_may_use",
     ),
     # The steps
-    "no_lock_is_taken_for_a_refused_plan": Guard(
-        "procedures/migrate.py", "judgements.require_planned(given.plan)", STEPS, "pass",
-    ),
+    "no_lock_is_taken_for_a_refused_plan": Guard("procedures/prepare.py", "require_planned(given.plan)", STEPS, "pass"),
     "no_other_way_has_begun_since_the_plan": Guard(
-        "procedures/migrate.py", "require_one_way(given.lock.document, known.direction)", STEPS, "pass",
+        "procedures/prepare.py", "require_same_procedure(given.lock.document if given.lock else {}, known.direction)",
+        STEPS, "pass",
     ),
-    "the_intent_is_on_record": Guard("procedures/migrate.py", "changes=_intent(known)", STEPS, "changes={}"),
-    "a_rehearsal_asks_timelock_nothing": Guard("procedures/migrate.py", "if plan.rehearsal:", STEPS, "if False:"),
+    "the_intent_is_on_record": Guard("procedures/prepare.py", "changes=_intent(known)", STEPS, "changes={}"),
+    "a_rehearsal_asks_timelock_nothing": Guard("procedures/prepare.py", "if plan.rehearsal:", STEPS, "if False:"),
     "every_node_is_proved_gone": Guard(
         "procedures/coordinator.py", "proofs_of_nodes(given.plan.nodes_to_stop, given.stopped)", STEPS, "[]",
     ),
     "ts_is_read_when_nobody_uses_the_store": Guard(
-        "procedures/migrate.py", "seen.proofs = prove_offline(do, given)\n    seen.store", STEPS,
-        "pass\n    seen.store",
+        "procedures/migrate.py", "bound.proofs = prove_offline(caller, given)", STEPS, "pass",
     ),
-    "ts_is_on_record": Guard("procedures/migrate.py", '{"numbers": {"bound": seen.ts}}', STEPS, "{}"),
+    "ts_is_on_record": Guard("procedures/migrate.py", '{"numbers": {"bound": bound.ts}}', STEPS, "{}"),
     "the_sessions_are_checked_again_before_the_invalidation": Guard(
-        "procedures/migrate.py", "seen.proofs = prove_offline(do, given)\n    #", STEPS,
-        "seen.proofs = given.read.proofs\n    #",
+        "procedures/migrate.py", "(proofs=prove_offline(caller, given))", STEPS, "(proofs=given.bound.proofs)",
     ),
     "the_read_back_checks_the_sessions": Guard(
-        "procedures/migrate.py", "seen.proofs = prove_alone(do, given)", STEPS,
-        "seen.proofs = given.read.proofs or given.quiet.proofs",
+        "procedures/migrate.py", "found.proofs = prove_alone(caller, given)", STEPS,
+        "found.proofs = list(given.bound.proofs)",
     ),
     "the_store_that_is_read_back_is_the_same_one": Guard(
         "procedures/checks/migration.py", 'later_identity(expected["identity"], store["identity"])', STEPS, "pass",
     ),
     "the_first_node_takes_timestamps_before_the_others_start": Guard(
-        "procedures/migrate.py", 'judgements.require_moved(known.first_nodes[0], fresh["moved"], fresh)', STEPS,
-        "pass",
+        "procedures/migrate.py", 'checks.require_moved(known.first_nodes[0], fresh["moved"], fresh)', STEPS, "pass",
     ),
     "a_client_that_migrates_itself_needs_the_proofs_of_an_invalidation": Guard(
-        "procedures/migrate.py", "seen.proofs = prove_offline(do, given)\n    fresh", STEPS,
-        "seen.proofs = given.read.proofs\n    fresh",
+        "procedures/automated.py", "prove_offline(caller, given)", STEPS, "given.bound.proofs",
     ),
     "a_client_that_migrates_itself_is_on_record_first": Guard(
-        "procedures/migrate.py", 'write_down(do, known, changes={"own_migration": True})', STEPS, "pass",
+        "procedures/automated.py", 'update_record(caller, known, changes={"own_migration": True})', STEPS, "pass",
     ),
     "a_namespace_is_left_when_nobody_has_a_session": Guard(
-        "procedures/rollback.py", "gone + prove_alone(do, given)", STEPS, "gone",
+        "procedures/leave_namespace.py", "gone + prove_alone(caller, given)", STEPS, "gone",
     ),
     "the_quiet_period_passes": Guard(
-        "procedures/rollback.py", "quiet_seconds=known.outage.quiet_wait", STEPS, "quiet_seconds=0",
+        "procedures/leave_namespace.py", "quiet_seconds=known.outage.quiet_wait", STEPS, "quiet_seconds=0",
     ),
     "the_last_timestamp_follows_the_one_before_without_a_gap": Guard(
-        "procedures/rollback.py", "quiet_since=left, ", STEPS, "",
+        "procedures/leave_namespace.py", "quiet_since=idle.left, ", STEPS, "",
     ),
     "an_idle_client_is_found_by_what_it_writes_down": Guard(
-        "procedures/rollback.py", "read_store(do, known, written_before=written)", STEPS, "pass",
+        "procedures/leave_namespace.py", "timestamp_info(caller, kvs=known.kvs, written_before=idle.written)", STEPS,
+        "pass",
     ),
     "a_bound_is_made_live_far_above_timelock": Guard(
         "procedures/checks/rollback.py", 'fresh + parse_number(margin, "margin")', STEPS, "fresh",
@@ -557,13 +555,13 @@ GUARDS = {
         "procedures/rolling.py", "require_one_cluster(node, used, fresh)", STEPS, "pass",
     ),
     "a_lost_invalidation_is_made_to_fail_before_nodes_are_put_back": Guard(
-        "procedures/failure/steps.py", "raised = _raise(do, given)", STEPS, "pass",
+        "procedures/failure/steps.py", "raised = _raise_bound(caller, given)", STEPS, "pass",
     ),
     "the_raise_after_a_lost_invalidation_takes_none_back": Guard(
         "procedures/failure/steps.py", "raise_only=True", STEPS, "raise_only=False",
     ),
     "no_rollback_begins_by_itself_once_a_node_has_served": Guard(
-        "procedures/failure/steps.py", "else plan.has_served", STEPS, "else False",
+        "procedures/failure/decision.py", "else plan.has_served", STEPS, "else False",
     ),
     "a_failed_rename_is_over_only_when_every_node_is_switched": Guard(
         "procedures/failure/steps.py", " and _all_are_switched(given)", f"{UNITS}/procedures/test_failure.py", "",
@@ -576,19 +574,18 @@ GUARDS = {
         "procedures/coordinator.py", "{**came, **lost}", f"{UNITS}/procedures/test_coordinator.py", "came",
     ),
     "an_idle_client_is_waited_for_if_no_node_shows_the_way_to_the_store": Guard(
-        "procedures/arguments.py", ' and not plan.get("sessions_recalled")',
-        f"{UNITS}/procedures/test_arguments.py", "",
+        "procedures/arguments.py", " and not plan.sessions_recalled", f"{UNITS}/procedures/test_arguments.py", "",
     ),
     "a_client_that_did_not_migrate_is_invalidated_for": Guard(
-        "procedures/failure/steps.py", "invalidate(do, given._replace(known=known, forwarded=Seen.of(fresh)), seen)",
-        STEPS, "pass",
+        "procedures/failure/steps.py", "invalidate(caller, given._replace(known=known, forwarded=Forwarded.of(fresh)))",
+        STEPS, "None",
     ),
     "no_node_is_put_back_once_another_may_be_on_timelock": Guard(
-        "procedures/checks/migration.py", "if _may_be_on_timelock(plan, starts)",
+        "procedures/failure/decision.py", "if _may_be_on_timelock(plan, starts)",
         f"{UNITS}/procedures/test_handover_check.py", "if False",
     ),
     "no_node_is_put_back_while_an_earlier_run_may_give_one_its_file": Guard(
-        "procedures/checks/rollback.py", 'step == "prepare" and _may_be_overtaken(plan, lock.document)',
+        "procedures/failure/decision.py", 'step == "prepare" and _may_be_overtaken(plan, lock.document)',
         f"{UNITS}/procedures/checks/test_rollback.py",
     ),
     "a_client_that_has_migrated_itself_is_not_believed": Guard(

@@ -16,6 +16,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.fleet_plan import fence_look
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.kvs_login import kvs_login
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import NODE_KINDS, stamp_now
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import store as postgres
 
 from support.stores import opened, refused
@@ -55,7 +56,7 @@ def locked(fenced, opened):
 def change(database, state: str, check_mode: bool = False, **more) -> dict:
     proofs = [{"kind": kind, "node": "orders-1", "taken": stamp_now(), **RUN} for kind in NODE_KINDS]
     arguments = {"nodes": ["orders-1"], "node_proofs": proofs, "max_proof_age": 300.0, "login": "orders", **RUN}
-    return kvs_login({**arguments, "kvs": database.dba, "state": state, **more}, check_mode)
+    return kvs_login.__wrapped__(Caller(check_mode), **{**arguments, "kvs": database.dba, "state": state, **more})
 
 
 def may_log_in(database) -> bool:

@@ -21,6 +21,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.f
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import Node, Service, Timelock
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import NODE_KINDS, Guard, stamp_now
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import (
     connection as cassandra_connection,
 )
@@ -165,7 +166,7 @@ def locked(fenced, opened):
 def change(service: Fenced, state: str, check_mode: bool = False, **more) -> dict:
     proofs = [{"kind": kind, "node": "orders-1", "taken": stamp_now(), **RUN} for kind in NODE_KINDS]
     arguments = {"nodes": ["orders-1"], "node_proofs": proofs, "max_proof_age": 300.0, "login": "orders", **RUN}
-    return kvs_login({**arguments, "kvs": service.dba, "state": state, **more}, check_mode)
+    return kvs_login.__wrapped__(Caller(check_mode), **{**arguments, "kvs": service.dba, "state": state, **more})
 
 
 def look(service: Fenced, opened, kvs: dict | None = None) -> dict:

@@ -13,7 +13,6 @@ import sys
 from pathlib import Path
 
 import pytest
-from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run import operation
 
 COLLECTIONS = Path(operation.__file__).parents[6]
@@ -43,10 +42,8 @@ NOWHERE = f"""{ELSEWHERE.replace("elsewhere", "nowhere")}
 
 def call(module, check_mode=False, **arguments):
     """The result of an operation, its options validated as Ansible does."""
-    validated = ArgumentSpecValidator(module.ARGUMENT_SPEC, **getattr(module, "RULES", {})).validate(arguments)
-    assert not validated.error_messages
     name = module.__name__.rpartition(".")[2]
-    return operation.attempt(getattr(module, name), validated.validated_parameters, check_mode)
+    return operation.attempt(getattr(module, name), arguments, operation.Caller(check_mode))
 
 
 @pytest.fixture

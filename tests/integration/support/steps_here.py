@@ -21,6 +21,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts im
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import coordinator
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handover_step import handover_step
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard, stamp_now
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Call, Caller
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import store as cassandra
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import LIVE, decode, encode
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import PUNCH_TABLE
@@ -156,13 +157,14 @@ def world(request, monkeypatch, tmp_path):
         yield Real(request.getfixturevalue("database"), timelock)
 
 
-class Run:
+class Run(Caller):
     """One run that takes the service the ``way``. A test changes ``known``, ``plan`` and the nodes' ``results``.
 
     ``asked`` has the modules of the last step with their arguments. ``after`` is called with each module that has run.
     """
 
     def __init__(self, world: World, way: str, namespace: str = "orders"):
+        super().__init__()
         self.world, self.steps, self.given, self.results, self.asked = world, WAYS[way].split(), {}, {}, []
         self.after: Callable[[str], object] = lambda _module: None
         self.nodes_work = True
@@ -199,14 +201,15 @@ class Run:
         known = {**self.known, "plan": self.plan, "session_wait": self.world.session_wait}
         self.asked = []
         options = {"step": step, "known": known, **self._of_nodes(step), **self.given, **more}
-        result = handover_step(options, self._run)
+        result = handover_step(options, self)
         assert "exception" not in result, result["exception"]
         self.given.update({KEPT_AS[step]: result} if step in KEPT_AS else {})
         if step == "lock" and not result.get("failed"):
             self.known["epoch"] = result["epoch"]
         return result
 
-    def _run(self, module: str, arguments: dict, _step: str | None) -> dict:
+    def perform(self, call: Call) -> dict:
+        module, arguments = call.module, call.arguments
         self.asked.append((module, arguments))
         at_once = {"moved_seconds": 0.0, "quiet_seconds": 0.0} if module == "timelock_info" else {}
         result = self.world.do(module, **{**arguments, **at_once})

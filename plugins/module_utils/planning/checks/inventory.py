@@ -6,11 +6,11 @@
 
 from __future__ import annotations
 
-import ipaddress
 import posixpath
 import re
 from collections import defaultdict
 
+from ...addresses import unusable_host_names
 from ...client_config.reading import LEADER
 from ...printable import limit_to
 from ...proofs import REASONS, require_reason
@@ -56,8 +56,6 @@ def whole_fleet(nodes: list, servers: list, server_version: str | None = None) -
     return refusals + _unusable_names(nodes)
 
 
-_PATTERN = re.compile(r"[\s,*?\[\]{}]|^[!&~@]")
-"""Characters that make Ansible read a host name as a pattern, which matches several hosts or none."""
 
 
 def _unusable_names(nodes: list) -> list:
@@ -69,21 +67,6 @@ def _unusable_names(nodes: list) -> list:
         for what, names in (("Hosts that a play cannot name", hosts), ("Services that cannot be printed", services))
         if names
     ]
-
-
-def unusable_host_names(names: list) -> list:
-    """The host names that a play cannot use or a message cannot print."""
-    return [name for name in names if _is_pattern(name) or not name.isprintable()]
-
-
-def _is_pattern(name: str) -> bool:
-    if ":" not in name:
-        return bool(_PATTERN.search(name))
-    try:
-        ipaddress.ip_address(name)
-    except ValueError:
-        return True
-    return False
 
 
 def disputed_nodes(nodes: list, stores: dict, direction: str) -> dict:

@@ -11,6 +11,7 @@ from typing import Callable, List, NamedTuple
 
 from ...printable import printable
 from ..node_state import SERVING, availability, in_words, some_of, states_of
+from ..service_plan import ServicePlan
 from .instructions import STATUS, Instruction, causes, instructions, remedy, shortened
 from .status import status_of
 
@@ -42,7 +43,7 @@ class Failed(NamedTuple):
     @classmethod
     def of(
         cls, name: str, result: str, failures: Sequence[Mapping[str, str]], needs: Sequence[str],
-        now: dict | None, own_playbook: str | None,
+        now: ServicePlan | None, own_playbook: str | None,
     ) -> Failed:  # fmt: skip
         """``result`` is a sentence on what the run did, and ``needs`` are what is left for an administrator.
 
@@ -60,7 +61,7 @@ class Failed(NamedTuple):
         # A node's own failure has its cause already.
         said = " ".join(one["found"] for one in failures)
         details += [f"Log of {line}" for line in causes(states) if line.partition(":")[0] not in said][:1]
-        if own_playbook and is_up and not (now["resuming"] or status["alarming"]):
+        if own_playbook and is_up and not (now.resuming or status["alarming"]):
             first, typed = None, [Instruction("When that is fixed", own_playbook)]
         else:
             typed = instructions(status, after_failure=bool(failures))

@@ -15,6 +15,7 @@ from ..facts import EMBEDDED_MODES, NEW, OF_TIMELOCK, RENAME, REVERSE
 from ..next_command import Next
 from ..node_state import DOWN as IS_DOWN
 from ..node_state import NOT_SERVING, in_words, states_of
+from ..service_plan import ServicePlan, service_plans
 from ..sessions.spare_poolers import UNNAMED
 from .instructions import STATUS, causes, instructions
 
@@ -72,18 +73,19 @@ def fleet_status(plan: dict, command_for: CommandFor = no_command) -> dict:
     its namespace or why it is unknown; whether these ``agree``; how many nodes are ``up``; ``lock``; ``last_run``; the
     ``codes`` of its findings, and whether they are ``alarming``; and the keys of its way out, as status_of has them.
     """
-    services = {name: status_of(service) for name, service in plan["services"].items()}
+    plans = service_plans(plan["services"])
+    services = {name: status_of(service) for name, service in plans.items()}
     for now in services.values():
         now["command"] = command_for(now["do"])
     rows = [("SERVICE", *_COLUMNS)]
     shown = {name: _shown(now) for name, now in services.items()}
-    for name in (name for name, service in plan["services"].items() if service.get("down")):
+    for name in (name for name, service in plans.items() if service.down):
         shown[name]["state"] += ", down"
     rows += [(name, *(now[key] for key in _COLUMNS.values())) for name, now in shown.items()]
     widths = [max(len(row[column]) for row in rows) for column in range(len(rows[0]))]
     lines = ["  ".join(cell.ljust(width) for cell, width in zip(row, widths)).rstrip() for row in rows]
     lines += [refusal["msg"] for refusal in plan["refusals"]]
-    for name, service in plan["services"].items():
+    for name, service in plans.items():
         lines += [f"{name}: {refusal['msg']}" for refusal in _findings(service)]
         lines += [f"{name}: {line}" for line in trouble(service, services[name], command_for)]
     lines += note_lines(plan["services"])
@@ -102,28 +104,28 @@ def _shown(now: dict) -> dict:
 _ROLLING_BACK = "on the way back"
 
 
-def _next(service: dict) -> Next:
+def _next(service: ServicePlan) -> Next:
     """The plan in the journal of an earlier release has no next command."""
-    return Next(**service.get("next", {"do": STATUS}))
+    return Next(**(service.next or {"do": STATUS}))
 
 
-def _findings(service: dict) -> list:
+def _findings(service: ServicePlan) -> list:
     """What is wrong with a service. That a migration would be refused does not matter while another run is to go on."""
-    own = [one for one in service["refusals"] if not service["resuming"] or _must_not_be(one["code"], service)]
-    return list({one["msg"]: one for one in (*own, *_next(service).refusals, *service["drifted"])}.values())
+    own = [one for one in service.refusals if not service.resuming or _must_not_be(one["code"], service)]
+    return list({one["msg"]: one for one in (*own, *_next(service).refusals, *service.drifted)}.values())
 
 
-def trouble(service: dict, now: dict, command_for: CommandFor) -> list:
+def trouble(service: ServicePlan, now: dict, command_for: CommandFor) -> list:
     """Lines on a service that is not simply up: its nodes, why they do not serve, and what to type.
 
     ``now`` is the result of status_of.
     """
-    states, held = states_of(service), service.get("held_since")
-    is_amiss = service["resuming"] or any(one.state in (IS_DOWN, NOT_SERVING) for one in states.values())
-    if service["todo"] == NEW or not (is_amiss or now["again"]):
+    states, held = states_of(service), service.held_since
+    is_amiss = service.resuming or any(one.state in (IS_DOWN, NOT_SERVING) for one in states.values())
+    if service.todo == NEW or not (is_amiss or now["again"]):
         return []
     lines = [f"{in_words(states)}.", *causes(states)] if is_amiss else []
-    lines += [f"down since {min(held.values())}."] if held and service.get("down") else []
+    lines += [f"down since {min(held.values())}."] if held and service.down else []
     typed = [(one.purpose, command_for(one.do) or one.do) for one in instructions(now, after_failure=False)]
     return lines + [f"{purpose}, type: {command}" for purpose, command in typed]
 
@@ -135,19 +137,19 @@ def note_lines(services: Mapping) -> list:
     return [f"{name}: note: {note}" for name, note in notes if note not in of_timelock] + list(of_timelock)
 
 
-def status_of(service: dict) -> dict:
+def status_of(service: ServicePlan) -> dict:
     """The status of a service, from its plan. The verdict of a run and ``status.yml`` both say what this says.
 
     Its way out is ``first``, the refusal to fix, if any; ``then``, the playbook to run; ``otherwise``, the one for a
     cause that cannot be fixed; ``again``, what the last run has tried in vain; ``start``, the commands by hand.
     """
-    codes = [refusal["code"] for refusal in service["refusals"] + service["drifted"]]
+    codes = [refusal["code"] for refusal in service.findings]
     wrong = [code for code in (*MUST_NOT_BE, *VANISHED) if code in codes and _must_not_be(code, service)]
-    record = service["record"] or {}
+    record = service.record or {}
     holder = record.get("holder")
     state, way_out = _state(service, wrong, codes), _way_out(service, wrong)
-    up = list(service["up"].values())
-    unread = service["store"] is None and not record
+    up = list(service.up.values())
+    unread = service.store is None and not record
     no_lock = UNKNOWN if unread else "free"
     return {
         "state": state,
@@ -166,43 +168,44 @@ def status_of(service: dict) -> dict:
     }
 
 
-def _must_not_be(code: str, service: dict) -> bool:
+def _must_not_be(code: str, service: ServicePlan) -> bool:
     if code in VANISHED:
-        serving = any(service["up"][node] and mode in EMBEDDED_MODES for node, mode in service["modes"].items())
-        return serving and not service["live"]
+        serving = any(service.up[node] and mode in EMBEDDED_MODES for node, mode in service.modes.items())
+        return serving and not service.live
     if code == ELSEWHERE:
-        return service["on_another_timelock"]
+        return service.on_another_timelock
     if code == BEHIND:
-        return service["uses_timelock"] or not (service["repair"] or _comes_from_a_lost_timelock(service))
+        return service.uses_timelock or not (service.repair or _comes_from_a_lost_timelock(service))
     return code in MUST_NOT_BE
 
 
-def _comes_from_a_lost_timelock(service: dict) -> bool:
+def _comes_from_a_lost_timelock(service: ServicePlan) -> bool:
     """Whether an unfinished way back has recorded a substitute for TimeLock's highest timestamp."""
-    return service["resuming"] and bool(service["record"].get("highest_issued"))
+    return service.resuming and bool((service.record or {}).get("highest_issued"))
 
 
-def _state(service: dict, wrong: list, codes: list) -> str:
+def _state(service: ServicePlan, wrong: list, codes: list) -> str:
     if wrong:
         return "wrong"
-    if service["resuming"]:
-        return {REVERSE: _ROLLING_BACK, RENAME: "being renamed"}.get(service["record"].get("direction"), "unfinished")
-    if service["repair"]:
+    if service.resuming:
+        direction = (service.record or {}).get("direction")
+        return {REVERSE: _ROLLING_BACK, RENAME: "being renamed"}.get(direction, "unfinished")
+    if service.repair:
         return "by hand"
-    if service["migrated"] and not codes:
+    if service.migrated and not codes:
         return "migrated"
-    if service["todo"] == NEW:
+    if service.todo == NEW:
         return "new"
-    if service["store"] == ACTIVE and set(service["modes"].values()) <= set(EMBEDDED_MODES):
+    if service.store == ACTIVE and set(service.modes.values()) <= set(EMBEDDED_MODES):
         return "embedded"
-    return "invalidated" if service["store"] == INVALIDATED else "unclear"
+    return "invalidated" if service.store == INVALIDATED else "unclear"
 
 
-def _way_out(service: dict, wrong: list) -> dict:
+def _way_out(service: ServicePlan, wrong: list) -> dict:
     """What must never be comes first. A node that is down comes last: the rest decides whether it may be started."""
     step = _next(service)
-    alarms = [one for code in wrong for one in service["refusals"] + service["drifted"] if one["code"] == code]
-    refusals = step.refusals if step.do else service["refusals"] + service["drifted"]
+    alarms = [one for code in wrong for one in service.findings if one["code"] == code]
+    refusals = step.refusals if step.do else service.findings
     first = next(iter([*alarms, *sorted(refusals, key=lambda refusal: refusal["code"] == DOWN)]), None)
     # What follows such a state depends on how it is fixed.
     is_open = bool(alarms and step.refusals)
@@ -213,49 +216,49 @@ def _way_out(service: dict, wrong: list) -> dict:
         "then": None if is_open else step.do,
         "otherwise": step.otherwise if may_go_back else None,
         "again": step.again,
-        "start": {} if alarms else {node: service["start_commands"][node] for node in step.start},
+        "start": {} if alarms else {node: service.start_commands[node] for node in step.start},
     }
 
 
-def _do(service: dict, way_out: dict) -> str:
+def _do(service: ServicePlan, way_out: dict) -> str:
     if way_out["first"]:
         return f"see {way_out['first']['code']}"
-    if service["todo"] == NEW:
+    if service.todo == NEW:
         return "configure it for TimeLock before its first start"
     return way_out["then"] or "nothing"
 
 
-def _configuration(service: dict) -> str:
-    modes = [mode or UNKNOWN for mode in service["modes"].values()]
+def _configuration(service: ServicePlan) -> str:
+    modes = [mode or UNKNOWN for mode in service.modes.values()]
     return ", ".join(f"{modes.count(mode)} {mode}" for mode in dict.fromkeys(modes))
 
 
-def _store(service: dict) -> str:
-    number = service["bound"] if service["bound"] is not None else service["backup"]
-    state = service["store"] or UNKNOWN
+def _store(service: ServicePlan) -> str:
+    number = service.bound if service.bound is not None else service.backup
+    state = service.store or UNKNOWN
     return state if number is None else f"{state} {number}"
 
 
-def _counter(service: dict) -> str:
+def _counter(service: ServicePlan) -> str:
     """The namespace's fresh timestamp. If none was taken, the counter is unknown and the text says why."""
-    if service["fresh_timestamp"] is not None:
-        return str(service["fresh_timestamp"])
-    return {"free": "no namespace", "listed": NOT_CHECKED}.get(service["timelock"], service["timelock"])
+    if service.fresh_timestamp is not None:
+        return str(service.fresh_timestamp)
+    return {"free": "no namespace", "listed": NOT_CHECKED}.get(service.timelock, service.timelock)
 
 
-def _agree(service: dict, codes: list) -> str:
+def _agree(service: ServicePlan, codes: list) -> str:
     """Whether configurations, store and TimeLock agree on the timestamp source."""
-    modes = set(service["modes"].values())
-    if service["resuming"]:
+    modes = set(service.modes.values())
+    if service.resuming:
         return BETWEEN
-    if None in modes or service["store"] not in (ACTIVE, INVALIDATED) or service["timelock"] == "unusable":
+    if None in modes or service.store not in (ACTIVE, INVALIDATED) or service.timelock == "unusable":
         return UNKNOWN
-    embedded = service["store"] == ACTIVE
+    embedded = service.store == ACTIVE
     if not modes <= (set(EMBEDDED_MODES) if embedded else {"timelock"}) or BEHIND in codes:
         return NO
     if DIFFERENT in codes:
         return UNKNOWN
-    return YES if embedded or service["fresh_timestamp"] is not None else f"{YES}, TimeLock {NOT_CHECKED}"
+    return YES if embedded or service.fresh_timestamp is not None else f"{YES}, TimeLock {NOT_CHECKED}"
 
 
 def _last_run(record: dict, state: str) -> str:

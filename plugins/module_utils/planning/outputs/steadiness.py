@@ -10,6 +10,7 @@ from typing import Any, Mapping, NamedTuple
 
 from ...refusal import Refusal
 from ..node_state import SERVING, UNKNOWN, NodeState, in_words, some_of, states_of
+from ..service_plan import ServicePlan
 from .instructions import causes
 
 Voice = Mapping[str, Any]
@@ -48,13 +49,13 @@ def seconds_to_wait(voices: Mapping[str, Voice], now: float) -> float:
     return max([now, *(watch.since + watch.seconds for watch in watches)]) - now
 
 
-def watched_for(plan: Mapping[str, Any], voice: Voice) -> int | None:
+def watched_for(plan: ServicePlan, voice: Voice) -> int | None:
     """For how many seconds the nodes had served when the ``plan`` read them, if that is less than they should."""
     watch, states = Watch.of(voice), states_of(plan)
     return int(watch.passed(states)) if watch and watch.passed(states) < watch.seconds else None
 
 
-def unsteady(plan: Mapping[str, Any], voice: Voice) -> Refusal | None:
+def unsteady(plan: ServicePlan, voice: Voice) -> Refusal | None:
     """Why the nodes, as the ``plan`` has read them, have not all served since the steps ended."""
     watch, states = Watch.of(voice), states_of(plan)
     return not_all_up(states, watch.passed(states) if watch else 0.0)

@@ -28,6 +28,7 @@ from ..facts import (
     WAS_PUT_BACK,
 )
 from ..node_state import SERVING, UNKNOWN, availability, in_words, states_of
+from ..service_plan import ServicePlan, service_plans
 from .instructions import remedy
 from .last_screen import Failed, ToType, last_screen, lines_of, untyped
 from .status import CommandFor, no_command, status_of, trouble
@@ -54,28 +55,28 @@ TO_BE = {**DONE, REVERSE: "rolled back"}
 _GOOD = (MIGRATED, WOULD_MIGRATE, *DONE.values(), *_WOULD.values(), LEFT_OUT, LEFT_ALONE, NEW)
 
 
-def voice_of(service: dict, facts: Mapping) -> dict:
+def voice_of(service: ServicePlan, facts: Mapping) -> dict:
     """The results that the coordinator of ``service`` has recorded, from the ``facts`` of each host.
 
     If the coordinator is lost, another node's failure is included.
     """
-    own = facts[service["coordinator"]]
+    own = facts[service.coordinator]
     voice = {name: own[name] for name in _RECORDED if own.get(name)}
-    failures = (facts[node].get("timelock_failure") for node in service["nodes"])
+    failures = (facts[node].get("timelock_failure") for node in service.nodes)
     failure = next(filter(None, failures), None)
     if failure and "timelock_failure" not in voice:
         voice.update(timelock_failure=failure, timelock_told_by_another=True)
     return voice
 
 
-def outcome(plan: dict, voice: dict) -> str:
+def outcome(service: ServicePlan, voice: dict) -> str:
     """One word for how the service's steps ended. ``voice`` as in ``voice_of``."""
-    if plan["todo"] == NOTHING:
-        return REVERSED if plan["store"] == ACTIVE else MIGRATED
-    if plan["todo"] not in MOVES:
-        return plan["todo"]
+    if service.todo == NOTHING:
+        return REVERSED if service.store == ACTIVE else MIGRATED
+    if service.todo not in MOVES:
+        return service.todo
     if _has_ended_well(voice) and "timelock_given_up" not in voice:
-        return DONE.get(plan["todo"], MIGRATED)
+        return DONE.get(service.todo, MIGRATED)
     return FAILED if {"timelock_failure", "timelock_lock", "timelock_given_up"} & set(voice) else NOT_BEGUN
 
 
@@ -98,8 +99,8 @@ class Terminal(NamedTuple):
 
 def to_read_again(plan: dict) -> list[str]:
     """The services whose state the verdict tells. It says nothing of the nodes of one that was up and left alone."""
-    services = {} if plan["refused"] else plan["services"]
-    moving = [name for name, service in services.items() if service["todo"] in MOVES]
+    services = {} if plan["refused"] else service_plans(plan["services"])
+    moving = [name for name, service in services.items() if service.todo in MOVES]
     amiss = [name for name, service in services.items() if availability(states_of(service)) != "up"]
     return list(dict.fromkeys([*moving, *amiss])) if moving else []
 
@@ -116,15 +117,15 @@ def verdict(
     A service that the ``reading`` lacks is as the ``plan`` has read it, unless its steps have begun.
     """
     terminal, ends, lines, failed = terminal or Terminal(), {}, [], []
-    for name, service in plan["services"].items():
+    for name, service in service_plans(plan["services"]).items():
         end = _end(service, voices[name], times.get(name, {}))
         end["expected_seconds"] = plan.get("expected", {}).get("outage_seconds", {}).get(name)
         if check_mode and end["outcome"] == NOT_BEGUN:
-            end["outcome"] = _WOULD.get(service["todo"], WOULD_MIGRATE)
+            end["outcome"] = _WOULD.get(service.todo, WOULD_MIGRATE)
         if name in plan["left_out"]:
             end["outcome"] = LEFT_OUT
         if reading and name in reading:
-            now = reading[name]
+            now = ServicePlan.of(reading[name]) if reading[name] else None
             end.update(_confirmed(service, voices[name], end, now))
         else:
             now = None if outcome(service, voices[name]) in (FAILED, *_done(service)) else service
@@ -144,12 +145,12 @@ def verdict(
     }
 
 
-def _done(service: dict) -> tuple:
+def _done(service: ServicePlan) -> tuple:
     """The outcome of a service that this run has moved; none if the plan does not move it."""
-    return (DONE.get(service["todo"], MIGRATED),) if service["todo"] in MOVES else ()
+    return (DONE.get(service.todo, MIGRATED),) if service.todo in MOVES else ()
 
 
-def _confirmed(service: dict, voice: dict, end: dict, now: dict | None) -> dict:
+def _confirmed(service: ServicePlan, voice: dict, end: dict, now: ServicePlan | None) -> dict:
     """What the last reading, ``now``, changes of the ``end`` that the steps have come to."""
     was_moved = end["outcome"] in _done(service)
     if now is None:
@@ -167,32 +168,32 @@ def _confirmed(service: dict, voice: dict, end: dict, now: dict | None) -> dict:
     return {}
 
 
-def _elsewhere(service: dict, now: dict, was_moved: bool) -> Refusal | None:
+def _elsewhere(service: ServicePlan, now: ServicePlan, was_moved: bool) -> Refusal | None:
     """Why the service is not where its steps have left it. One whose store cannot be read is not known to be."""
     status = status_of(now)
-    if status["alarming"] or now["store"] is None:
+    if status["alarming"] or now.store is None:
         return Refusal(**status["first"])
-    on_timelock = service["todo"] not in (REVERSE, REHEARSE)
-    is_there = now["migrated"] and now["namespace"] == service["namespace"] if on_timelock else _is_embedded(now)
-    if is_there or not was_moved or None in now["modes"].values():
+    on_timelock = service.todo not in (REVERSE, REHEARSE)
+    is_there = now.migrated and now.namespace == service.namespace if on_timelock else _is_embedded(now)
+    if is_there or not was_moved or None in now.modes.values():
         return None
-    found = f"The store is {now['store']}, and the nodes' configurations are: {status['configuration']}."
+    found = f"The store is {now.store}, and the nodes' configurations are: {status['configuration']}."
     return Refusal("config-drifted", found, "Find who has changed the service since its last step.")
 
 
-def _is_embedded(now: dict) -> bool:
-    return now["store"] == ACTIVE and now["embedded"] == now["nodes"] and not now["resuming"]
+def _is_embedded(now: ServicePlan) -> bool:
+    return now.store == ACTIVE and now.embedded == now.nodes and not now.resuming
 
 
-def _as_read(now: dict | None) -> dict:
+def _as_read(now: ServicePlan | None) -> dict:
     """The nodes that serve, and the status. Both are None if the service was not read after its steps."""
     states = states_of(now) if now else {}
     serving = [node for node, one in states.items() if one.state == SERVING]
     is_known = bool(states) and bool(serving or UNKNOWN not in [one.state for one in states.values()])
     return {
         "serving": serving if is_known else None,
-        "now": now and status_of(now),
-        "nodes": now and in_words(states),
+        "now": status_of(now) if now else None,
+        "nodes": in_words(states) if now else None,
         "evidence": {node: one.evidence for node, one in states.items() if one.evidence},
     }
 
@@ -207,9 +208,11 @@ _NOT_FOR_THIS_SERVICE = ("reverse-not-migrated", "rename-not-migrated", "reverse
 """The codes with which a playbook refuses a service however often it is run."""
 
 
-def _failed(plan: dict, service: dict, end: dict, voice: dict, now: dict | None, playbook: str) -> Failed:
+def _failed(
+    plan: dict, service: ServicePlan, end: dict, voice: dict, now: ServicePlan | None, playbook: str
+) -> Failed:
     """What the last screen says of a service that has not gone its way."""
-    goal, refusals = TO_BE.get(service["todo"], MIGRATED), [*service["refusals"], *plan["refusals"]]
+    goal, refusals = TO_BE.get(service.todo, MIGRATED), [*service.refusals, *plan["refusals"]]
     if end["outcome"] == REFUSED:
         more = f" All {len(refusals)} reasons are in the report." if len(refusals) > 1 else ""
         result = f"The plan has refused it, and nothing was touched.{more}"
@@ -228,8 +231,8 @@ def _failed(plan: dict, service: dict, end: dict, voice: dict, now: dict | None,
         causes.append(_told({"code": "node-lost", "msg": f"{end['left']}."}))
     again = None if any(one["code"] in _NOT_FOR_THIS_SERVICE for one in causes) else playbook
     was_touched = bool((voice.get("timelock_intent") or {}).get("document"))
-    needs = service.get("rollback_needs", []) if (voice.get("timelock_restored") or {}).get("bound") else []
-    return Failed.of(service["service"], result, causes, needs, now, None if was_touched else again)
+    needs = service.rollback_needs if (voice.get("timelock_restored") or {}).get("bound") else []
+    return Failed.of(service.service, result, causes, needs, now, None if was_touched else again)
 
 
 _LOST = (
@@ -238,21 +241,21 @@ _LOST = (
 )
 
 
-def _end(service: dict, voice: dict, times: dict) -> dict:
+def _end(service: ServicePlan, voice: dict, times: dict) -> dict:
     failure, came = voice.get("timelock_failure"), outcome(service, voice)
     # A coordinator is silent only if Ansible has dropped it, which happens only in the hooks that _LOST names.
     silent = came == FAILED and (not failure or voice.get("timelock_told_by_another"))
-    lost = _LOST.format(service["coordinator"]) if silent else None
+    lost = _LOST.format(service.coordinator) if silent else None
     left = voice.get("timelock_left") or {}
     end = {
         "outcome": came,
-        "already": service["todo"] == NOTHING,
-        "refused_for": [refusal["code"] for refusal in service["refusals"]],
-        "namespace": service["namespace"],
-        "renamed_from": service["renamed_from"],
-        "ts": (voice.get("timelock_bound") or {}).get("ts") or _text(service["backup"]),
-        "restored_to": (voice.get("timelock_after") or {}).get("bound"),
-        "fresh_before_start": _text((voice.get("timelock_after") or {}).get("fresh_timestamp")),
+        "already": service.todo == NOTHING,
+        "refused_for": [refusal["code"] for refusal in service.refusals],
+        "namespace": service.namespace,
+        "renamed_from": service.renamed_from,
+        "ts": (voice.get("timelock_bound") or {}).get("ts") or _text(service.backup),
+        "restored_to": (voice.get("timelock_read_back") or {}).get("bound"),
+        "fresh_before_start": _text((voice.get("timelock_read_back") or {}).get("fresh_timestamp")),
         "outage_seconds": times.get("outage_seconds"),
         "window_seconds": times.get("window_seconds"),
         "down_since": times.get("down_since"),
@@ -283,8 +286,8 @@ def _without_run(failure: Mapping) -> str:
 
 
 _MAY_ACCEPT = (
-    "timelock_invalidated", "timelock_invalidated_instead", "timelock_restored", "timelock_after", "timelock_opened",
-    "timelock_chosen",
+    "timelock_invalidated", "timelock_invalidated_instead", "timelock_restored", "timelock_read_back",
+    "timelock_opened", "timelock_chosen",
 )  # fmt: skip
 """The results of steps that need a proof for each node, but accept a reason instead."""
 
@@ -294,13 +297,13 @@ _RECORDED = (
 )  # fmt: skip
 
 
-def _accepted(service: dict, voice: dict) -> str | None:
+def _accepted(service: ServicePlan, voice: dict) -> str | None:
     restored = voice.get("timelock_restored") or {}
     given = [(voice.get(name) or {}).get("accepted_unproven") for name in _MAY_ACCEPT]
     reasons = list(dict.fromkeys(given))
-    named = service["highest_issued"] is not None and not service["highest_proved"]
+    named = service.highest_issued is not None and not service.highest_proved
     if named and restored and not restored.get("failed"):
-        reasons.append(f"timelock_lost: TimeLock never gave out more than {service['highest_issued']}")
+        reasons.append(f"timelock_lost: TimeLock never gave out more than {service.highest_issued}")
     return "; ".join(reason for reason in reasons if reason) or None
 
 
@@ -308,9 +311,9 @@ def _text(number: int | None) -> str | None:
     return None if number is None else str(number)
 
 
-def _lines(service: dict, end: dict, now: dict | None, command_for: CommandFor) -> list:
-    name, lines = service["service"], []
-    state = availability(states_of(now)) if now and service["todo"] != NEW else None
+def _lines(service: ServicePlan, end: dict, now: ServicePlan | None, command_for: CommandFor) -> list:
+    name, lines = service.service, []
+    state = availability(states_of(now)) if now and service.todo != NEW else None
     words = [f"{name}: {'would roll back' if end['outcome'] == WOULD_REVERSE else end['outcome']}"]
     if end["outcome"] == LEFT_OUT:
         words[0] += f" ({', '.join(end['refused_for'])})"

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The judgements between the steps of a handover: each reads results of modules, and refuses or goes on."""
+"""The checks between the steps of a migration. Each reads results of modules, and refuses or goes on."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ from ...planning.checks import manual_migration
 from ...planning.checks.client_migration import require_done, require_told, said_since
 from ...planning.checks.numbers import behind, contradiction, of_left_namespace
 from ...planning.facts import REFUSED, never_held
+from ...planning.service_plan import ServicePlan
 from ...proofs import age
 from ...refusal import CODES, Refusal
+from ...run.operation import Result
 from ...stores.bound_changes import another_number, require_in_time
 from ...stores.lock import describe
 from ...timelock.servers import in_common
-from ..failure.messages import hook_undone
-from ..given import Result, Seen, ServicePlan
 from .rollback import require_answer
 from .start_proofs import Evidence, Start, proved
 
@@ -34,7 +34,7 @@ def require_planned(plan: ServicePlan) -> None:
         raise Refusal(first["code"], first["found"], first["do"] + more)
 
 
-def _number(store: Result, repairing: str | None = None) -> int:
+def number_of(store: Result, repairing: str | None = None) -> int:
     """The bound or backup of a store that is usable or being repaired. Raises a Refusal for any other state."""
     if store.get("code") and not (repairing and store["code"] == manual_migration.MISPLACED):
         raise Refusal(store["code"], store["reason"])
@@ -42,8 +42,8 @@ def _number(store: Result, repairing: str | None = None) -> int:
 
 
 def _kept(store: Result, repairing: str | None = None) -> int:
-    """Like _number, for a store that is read back; 0 if the service began on TimeLock, as occurs only in a rename."""
-    return 0 if never_held(store) else _number(store, repairing)
+    """Like number_of, for a store that is read back; 0 if the service began on TimeLock, as occurs only in a rename."""
+    return 0 if never_held(store) else number_of(store, repairing)
 
 
 def require_timelock_above(plan: ServicePlan, fresh: int) -> None:
@@ -87,6 +87,12 @@ def hooks_undone(nodes: Sequence[str], starts: Sequence[Result]) -> list[str]:
     return [undone for undone in map(hook_undone, nodes, starts) if undone]
 
 
+def hook_undone(node: str, result: Result) -> str | None:
+    """``node`` and why its after-start tasks failed, from its start's ``result``; None if they passed or none exist."""
+    why = result.get("after_start")
+    return f"{node}: {why.rstrip('.')}" if why else None
+
+
 def require_hooks_done(undone: Sequence[str]) -> None:
     """Refuse if there are nodes whose tasks after the start are ``undone``."""
     if undone:
@@ -116,9 +122,9 @@ def ts_of(plan: ServicePlan, store: Result, fresh: int | None = None) -> int:
     TimeLock's ``fresh`` timestamp, if given, must exceed the punches of nodes that are on TimeLock already. The store
     must be the one that the run wrote its intent into.
     """
-    lost = store["state"] == ACTIVE and _was_on_timelock(plan)
+    lost = store["state"] == ACTIVE and was_on_timelock(plan)
     later_identity((store["record"] or {}).get("identity") or {}, store["identity"])
-    ts = _number(store, plan.repairing)
+    ts = number_of(store, plan.repairing)
     wrong = contradiction(store, store["record"], fresh, lost)
     if wrong:
         raise wrong
@@ -170,7 +176,7 @@ def may_migrate_itself(plan: ServicePlan, evidence: Evidence, expected: Result) 
 
     The client's invalidation takes no arguments from us, so this check requires every proof that an invalidation does.
     """
-    number, ts = _number(evidence.store), _number(expected)
+    number, ts = number_of(evidence.store), number_of(expected)
     if number != ts:
         raise another_number(number, ts)
     return proved(plan, evidence, plan.nodes if evidence.store["state"] == ACTIVE else None, ts)
@@ -178,7 +184,7 @@ def may_migrate_itself(plan: ServicePlan, evidence: Evidence, expected: Result) 
 
 def migrated_itself(plan: ServicePlan, store: Result, expected: Result, fresh: int) -> Result:
     """Verify that a started client has done the handover as the collection would have. Nothing is taken on trust."""
-    ts = _number(expected)
+    ts = number_of(expected)
     require_answer(store, "state", "kvs-unreachable")
     require_done(store, ts)
     return handed_over(plan, store, expected, fresh)
@@ -195,43 +201,10 @@ def _lock(store: Result) -> tuple[str | None, int | None]:
     return (record.get("holder") or {}).get("run_id"), record.get("epoch")
 
 
-def way_by_store(
-    plan: ServicePlan, lock: Seen, store: Result, expected: Result, raised: Result, starts: Sequence[Result]
-) -> str:
-    """The way of a service after a failed step, chosen by the store's current state and not by the step."""
-    if not lock.succeeded:
-        return "untouched"
-    if store.get("failed") or raised.get("failed"):
-        return "unknown"
-    if store["state"] == ACTIVE and not store["code"]:
-        if _number(store) < _read_before(plan, expected):
-            return "older"
-        # A node that was started to migrate itself may do so at any moment.
-        if (store["record"] or {}).get("own_migration"):
-            return "itself"
-        return "reactivated" if _may_be_on_timelock(plan, starts) else "back"
-    if store["state"] == INVALIDATED and not store["code"]:
-        return "forward"
-    return "repair" if store["code"] == manual_migration.MISPLACED else "unknown"
-
-
-def _may_be_on_timelock(plan: ServicePlan, starts: Sequence[Result]) -> bool:
-    """Whether a node may run on TimeLock: this run has tried to start one, or an earlier one had.
-
-    The store was invalidated then, and is active again: a failover lost the write, or an older copy was restored.
-    """
-    return any(start and not start.get("skipped") for start in starts) or _was_on_timelock(plan)
-
-
-def _was_on_timelock(plan: ServicePlan) -> bool:
+def was_on_timelock(plan: ServicePlan) -> bool:
     """Whether an earlier run has put a node on TimeLock."""
     embedded = plan.nodes if plan.embedded is None else plan.embedded
     return len(plan.nodes_to_stop) < len(plan.nodes) or len(embedded) < len(plan.nodes)
-
-
-def _read_before(plan: ServicePlan, expected: Result) -> int:
-    """The highest number that this run has read of the store: nodes that start below it issue timestamps again."""
-    return max(int(number or 0) for number in (plan.bound, plan.backup, expected.get("bound"), expected.get("backup")))
 
 
 def require_one_cluster(node: str, used: Sequence[str], timelock: Result) -> None:

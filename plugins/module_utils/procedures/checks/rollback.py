@@ -9,10 +9,11 @@ from __future__ import annotations
 from ...bound import ACTIVE, parse_number
 from ...planning.checks.numbers import issued, of_left_namespace
 from ...planning.checks.record_checks import of_another_way
-from ...planning.facts import MIGRATE, RENAME
+from ...planning.facts import MIGRATE
+from ...planning.service_plan import ServicePlan
 from ...refusal import Refusal
+from ...run.operation import Result
 from ...stores.lock import describe
-from ..given import Result, Seen, ServicePlan
 
 
 def require_answer(result: Result, key: str, code: str) -> None:
@@ -22,7 +23,7 @@ def require_answer(result: Result, key: str, code: str) -> None:
         raise Refusal(result.get("code") or code, found, result.get("do"))
 
 
-def require_one_way(document: Result, direction: str) -> None:
+def require_same_procedure(document: Result, direction: str) -> None:
     """With the lock taken, refuse if the record's ``document`` has an unfinished run in another direction.
 
     The plan checks this too, but another run may have held the service between the plan and the lock.
@@ -31,44 +32,6 @@ def require_one_way(document: Result, direction: str) -> None:
         refusal = of_another_way(document.get("direction", MIGRATE), direction, document["service"])
         if refusal:
             raise refusal
-
-
-_BEFORE_ANY_NODE = ("prepare", "quiet_stop", "rename_read", "fast_forward", "rename_read_back")
-"""Steps of the way back and of a rename in which no node has its new configuration yet."""
-
-
-def retreat(plan: ServicePlan | None, lock: Seen, step: str, direction: str) -> str:
-    """The way of a service whose rollback or rename failed in ``step``: it is put back if no node was configured yet.
-
-    A node that had its old configuration before any run began does not count as configured.
-    """
-    if not lock.succeeded:
-        return "untouched"
-    if plan and step in _BEFORE_ANY_NODE:
-        untouched = not (plan.live or (plan.resuming and plan.embedded) or plan.renamed)
-        # Until every node obeys this run, all that is known of them is what the plan has seen.
-        overtaken = step == "prepare" and _may_be_overtaken(plan, lock.document)
-        # A migration that has never had a serving node leaves nothing to put back.
-        stranded = plan.resuming and not plan.has_served
-        if untouched and not (overtaken or stranded):
-            return "back"
-    return "half_renamed" if _direction(direction, lock.document) == RENAME else "as_left"
-
-
-def _may_be_overtaken(plan: ServicePlan, document: Result) -> bool:
-    """Whether a node may have got its new file after the ``plan`` looked at it.
-
-    Another run may have held the service before this run took the lock and read the ``document``. An unfinished run
-    that held nodes may also have sent a command that arrived late.
-    """
-    seen = {key: value for key, value in (plan.record or {}).items() if key not in ("epoch", "holder")}
-    return seen != document or bool(document.get("unfinished") and "held" in plan.modes.values())
-
-
-def _direction(of_run: str, document: Result) -> str:
-    """The direction in which the service is left. Another unfinished run may have taken a different one."""
-    began = document.get("direction", MIGRATE) if document.get("unfinished") else MIGRATE
-    return of_run if began == MIGRATE else began
 
 
 def reverse_to(plan: ServicePlan, fresh: int, margin: str) -> int:

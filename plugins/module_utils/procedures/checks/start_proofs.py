@@ -9,10 +9,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from ...planning.service_plan import ServicePlan
 from ...proofs import TAKE_AGAIN, Guard, guard_of, require_offline, require_timelock
 from ...refusal import Refusal
+from ...run.operation import Result
 from ...timelock.cluster import require_quiet
-from ..given import Result, ServicePlan
+from ..given import Known
+from ..results import ReadBack
 from .rollback import require_above_known
 
 
@@ -26,6 +29,12 @@ class Evidence(NamedTuple):
     epoch: int
     max_proof_age: float
     accept_unproven: str | None
+
+    @classmethod
+    def of(cls, known: Known, found: ReadBack, timelock_proof: Result | None) -> Evidence:
+        """From what a step has ``found`` under the lock of this run."""
+        lock = known.run_id, known.epoch
+        return cls(found.store, found.proofs, timelock_proof, *lock, known.max_proof_age, known.accept_unproven)
 
 
 class Start(NamedTuple):

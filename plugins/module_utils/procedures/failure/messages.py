@@ -8,49 +8,45 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from itertools import zip_longest
-from typing import NamedTuple
 
 from ...planning.facts import WAS_PUT_BACK
 from ...planning.outputs.instructions import remedy
 from ...printable import printable
-from ..given import Result
+from ...run.operation import Result
+from ..checks.migration import hook_undone
+from ..results import Left
+from . import decision
 
-_WORDS = {
-    "untouched": "nothing was touched",
-    "forward": "no node was put back, since the store is invalidated",
-    "itself": "no node was put back, since one was started to migrate itself, and may still do so",
-    "repair": "no node was put back, since the backup stands where AtlasDB does not look",
-    "older": "no node was put back, since the store is older than it was when this run read it",
-    "reactivated": "no node was put back, since the store is active again, and a node may run on TimeLock",
-    "shut_out": "no node was put back, since the old login could not be let in again",
-    "as_left": "no node was put back, since the rollback has begun",
-    "half_renamed": "no node was put back, since nodes may have the new namespace",
-    "unknown": "no node was put back, since nobody knows what the store holds",
+_WHY_HELD = {
+    decision.IS_INVALIDATED: "the store is invalidated",
+    decision.MAY_MIGRATE_ITSELF: "one was started to migrate itself, and may still do so",
+    decision.NEEDS_REPAIR: "the backup stands where AtlasDB does not look",
+    decision.IS_OLDER: "the store is older than it was when this run read it",
+    decision.IS_ACTIVE_AGAIN: "the store is active again, and a node may run on TimeLock",
+    decision.IS_SHUT_OUT: "the old login could not be let in again",
+    decision.HALF_ROLLED_BACK: "the rollback has begun",
+    decision.HALF_RENAMED: "nodes may have the new namespace",
+    decision.UNKNOWN: "nobody knows what the store holds",
 }
-"""The message for each way on which no node gets its previous file."""
 
 _LOST = {"after_start": "it was lost to the run in atlasdb_before_stop_tasks"}
 """The result for a node that Ansible has dropped. Before the stop, that happens only in atlasdb_before_stop_tasks."""
 
 
-class Left(NamedTuple):
-    way: str
-    as_it_was: bool
-    words: str
-
-
-def left(way: str, nodes: Sequence[str], stops: Sequence[Result], results: Sequence[Result]) -> Left:
+def describe_left(state: str, nodes: Sequence[str], stops: Sequence[Result], results: Sequence[Result]) -> Left:
     """How a failed service was left. ``results`` are of putting each node back."""
-    if way != "back":
-        return Left(way, way == "untouched", _WORDS[way])
+    if state == decision.UNTOUCHED:
+        return Left(way=state, as_it_was=True, words="nothing was touched")
+    if state != decision.PUT_BACK:
+        return Left(way=state, words=f"no node was put back, since {_WHY_HELD[state]}")
     returns: Iterable[tuple] = zip_longest(nodes, results, stops, fillvalue={})
     failed = [f"{node}: {why}" for node, result, stop in returns if (why := _not_put_back(result, stop))]
     undone = [one for one in map(hook_undone, nodes, (result or _LOST for result in results)) if one]
-    words = WAS_PUT_BACK + (f", except {'; '.join(failed)}" if failed else "")
+    message = WAS_PUT_BACK + (f", except {'; '.join(failed)}" if failed else "")
     if undone:
-        words += f"{'. And' if failed else ', but'} atlasdb_after_start_tasks failed on {'; '.join(undone)}"
-        words += ": do by hand what they do"
-    return Left(way, not failed, printable(words))
+        message += f"{'. And' if failed else ', but'} atlasdb_after_start_tasks failed on {'; '.join(undone)}"
+        message += ": do by hand what they do"
+    return Left(way=state, as_it_was=not failed, words=printable(message))
 
 
 def _not_put_back(result: Result, stop: Result) -> str | None:
@@ -61,9 +57,3 @@ def _not_put_back(result: Result, stop: Result) -> str | None:
         return f"{why}. {remedy(result['do']).rstrip('.')}" if result.get("code") == "node-still-running" else why
     left_out = result.get("skipped") and stop and not stop.get("skipped")
     return "the file that it had is not for TimeLock, so that it stays held" if left_out else None
-
-
-def hook_undone(node: str, result: Result) -> str | None:
-    """``node`` and why its after-start tasks failed, from its start's ``result``; None if they passed or none exist."""
-    why = result.get("after_start")
-    return f"{node}: {why.rstrip('.')}" if why else None

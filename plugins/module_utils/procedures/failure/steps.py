@@ -2,131 +2,94 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the coordinator of a service does where one of its steps has failed, operation by operation."""
+"""The steps that follow a failed one. decision.py chooses among them."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 from ...bound import ACTIVE
-from ...planning.facts import MIGRATE, NEW_LIST, RENAME
-from ...planning.procedures.rollback import AWAY
-from ..checks.migration import way_by_store
-from ..checks.rollback import retreat
-from ..coordinator import Do, ask_timelock, of_run, read_store, write_down
-from ..given import Given, Result, Seen
+from ...operations.timestamp_info import timestamp_info
+from ...operations.timestamp_restore import timestamp_restore
+from ...planning.facts import MIGRATE, NEW_LIST
+from ...run.operation import Failed, Result
+from ..coordinator import (
+    Coordinator,
+    ask_timelock,
+    lock_arguments,
+    update_record,
+)
+from ..given import Given
 from ..migrate import invalidate, record_end
-from . import messages as failed_service
-
-FIRST_STARTS = ("restart_first", "own_migration")
-"""The steps of a migration in which the first node starts on TimeLock."""
-
-
-def put_back(do: Do, given: Given, seen: Seen) -> None:
-    """Choose the ``way`` of the service, and which ``nodes`` are put back on it.
-
-    In a migration the store decides: back if it is active, forward if it is invalidated. A service already on TimeLock
-    can be put back until a node has its new configuration; after that it is left as it is.
-    """
-    direction, lock = given.known.direction, given.lock
-    if direction == MIGRATE:
-        way = _by_its_store(do, given, seen)
-    elif direction == NEW_LIST:
-        # The nodes that an unfinished run of another way holds are not this run's to start.
-        way = "back" if lock.succeeded and not lock.document.get("unfinished") else "untouched"
-    else:
-        way = retreat(given.plan, lock, given.failure.step, direction)
-    seen.way, seen.nodes = way, _put_back(given) if way == "back" else []
-    seen.turns_back = way in ("forward", "itself", "half_renamed") and _turns_back(given)
+from ..results import (
+    Decision,
+    Forwarded,
+    Invalidated,
+    Left,
+    Released,
+)
+from . import messages
+from .decision import HALF_RENAMED, IS_INVALIDATED, IS_SHUT_OUT, PUT_BACK, UNTOUCHED, decide
 
 
-def _turns_back(given: Given) -> bool:
-    """Whether the run takes the service back by itself: no node has come to serve where it was to go.
-
-    Either the first nodes were tried there, or TimeLock went away before that. A node that does not answer cannot be
-    proved gone.
-    """
-    known, failure, plan = given.known, given.failure, given.plan
-    if not known.reverse_on_failure or (plan.renames_back if known.direction == RENAME else plan.has_served):
-        return False
-    if failure.step not in FIRST_STARTS:
-        return failure.step == "read_back" and failure.code in AWAY
-    # Only a rename that has given a node the new namespace can be undone.
-    if known.direction == RENAME and not any("started" in start for start in given.started):
-        return False
-    failed = [start.get("failed") for start in given.started[: len(known.first_nodes)]]
-    # If none has failed, the code means that the namespace does not move.
-    return all(failed) or (failure.code == "node-not-on-timelock" and not any(failed))
-
-
-def give_up(do: Do, given: Given, seen: Seen) -> None:
-    """Invalidate the store in the place of a client that was to do so, and is held again.
-
-    Its own invalidation may still be under way, so the way back begins only on an invalidated store.
-    """
-    known = given.known._replace(window_limit=0)
-    fresh = ask_timelock(do, known, kvs_identity=given.read.store["identity"], **of_run(known))
-    invalidate(do, given._replace(known=known, forwarded=Seen.of(fresh)), seen)
-
-
-def unlock(do: Do, given: Given, seen: Seen) -> None:
-    """Release the lock of the failed run. The rollback takes it with a new epoch, which ends any late start."""
-    seen.epoch = write_down(do, given.known, "released")["epoch"]
-
-
-def _by_its_store(do: Do, given: Given, seen: Seen) -> str:
-    """The way of a service that was to be migrated. While the store cannot be read, nodes stay held."""
+def put_back(caller: Coordinator, given: Given) -> Decision:
+    """Read the store of a failed migration, and decide. While the store cannot be read, nodes stay held."""
     store: Result = {}
     raised: Result = {}
-    if given.lock.succeeded:
-        store = read_store(do, given.known, may_fail=True)
-        if given.failure.step == "invalidate" and given.failure.fate_unknown and store.get("state") == ACTIVE:
-            raised = _raise(do, given)
-            seen.accepted_unproven = raised.get("accepted_unproven")
-    return way_by_store(given.plan, given.lock, store, given.read.store, raised, given.started)
+    if given.known.direction == MIGRATE and given.lock:
+        try:
+            store = timestamp_info(caller, kvs=given.known.kvs)
+            if given.failure.step == "invalidate" and given.failure.fate_unknown and store["state"] == ACTIVE:
+                raised = _raise_bound(caller, given)
+        except Failed as failed:
+            store = failed.result
+    return decide(given, store, raised)
 
 
-def _raise(do: Do, given: Given) -> Result:
+def _raise_bound(caller: Coordinator, given: Given) -> Result:
     """Raise the bound, so that an invalidation that is still under way can never apply."""
     known = given.known
-    return do(
-        "timestamp_restore", may_fail=True, kvs=known.kvs, at_least=given.read.ts_above, raise_only=True,
-        nodes=known.nodes, offline_proofs=given.invalidated.proofs or given.read.proofs,
-        timelock_proof=given.forwarded.timelock_proof, accept_unproven=known.accept_unproven,
-        max_proof_age=known.max_proof_age,
+    return timestamp_restore(
+        caller, kvs=known.kvs, at_least=given.bound.ts_above, raise_only=True, nodes=known.nodes,
+        offline_proofs=given.invalidated.proofs or given.bound.proofs, timelock_proof=given.forwarded.timelock_proof,
+        accept_unproven=known.accept_unproven, max_proof_age=known.max_proof_age,
     )  # fmt: skip
 
 
-def _put_back(given: Given) -> Sequence[str]:
-    """The nodes that get their previous file back.
+def give_up(caller: Coordinator, given: Given) -> Invalidated:
+    """Invalidate the store in the place of a client that was to do so, and is held again.
 
-    For a service on TimeLock, a node that had its embedded file before the run would start on an invalidated store.
+    Its own invalidation may still be under way, so the rollback begins only on an invalidated store.
     """
-    known, plan = given.known, given.plan
-    if known.direction in (MIGRATE, NEW_LIST):
-        return known.nodes
-    stops, embedded = zip(known.nodes, given.stopped), plan.embedded or ()
-    return [node for node, stop in stops if node not in embedded or (not stop and plan.modes[node] != "held")]
+    known = given.known._replace(window_limit=0)
+    fresh = ask_timelock(caller, known, kvs_identity=given.bound.store["identity"], **lock_arguments(known))
+    return invalidate(caller, given._replace(known=known, forwarded=Forwarded.of(fresh)))
 
 
-def leave(do: Do, given: Given, seen: Seen) -> None:
-    """Say how the service was left, and write it down; give the lock back where the service is as it was."""
+def unlock(caller: Coordinator, given: Given) -> Released:
+    """Release the lock of the failed run. The rollback takes it with a new epoch, which ends any late start."""
+    return Released.of(update_record(caller, given.known, "released"))
+
+
+def leave(caller: Coordinator, given: Given) -> Left:
+    """Say how the service was left, and record it; release the lock if the service is as it was."""
     known, chosen = given.known, given.chosen
-    way = "shut_out" if given.let_in.get("failed") else chosen.way
-    left = failed_service.left(way, known.nodes, given.stopped, given.put_back)
-    seen.way, seen.as_it_was, seen.words = left
-    seen.serving, seen.turns_back = None, chosen.turns_back
-    if known.direction == NEW_LIST:
-        if way == "back":
-            write_down(do, known, "released", may_fail=True)
-    elif way == "half_renamed" and not chosen.turns_back and _all_are_switched(given):
-        record_end(do, given, given.read_back, may_fail=True)
-        seen.words = f"every node has the namespace {known.namespace}"
-    elif chosen.way in _WRITTEN_DOWN or (known.direction != MIGRATE and chosen.way != "untouched"):
-        changes = {"unfinished": not left.as_it_was, "outcome": left.words}
-        written = write_down(do, known, "released" if left.as_it_was else "noted", may_fail=True, changes=changes)
-        if way == "forward" and written.get("code") == "operator-lock-lost":
-            seen.code, seen.words, seen.turns_back = written["code"], f"{written['code']}: {_TAKEN_OVER}", False
+    state = IS_SHUT_OUT if chosen.way == PUT_BACK and given.let_in.get("failed") else chosen.way
+    left = messages.describe_left(state, known.nodes, given.stopped, given.put_back)
+    left.turns_back = chosen.turns_back
+    try:
+        if known.direction == NEW_LIST:
+            if state == PUT_BACK:
+                update_record(caller, known, "released")
+        elif state == HALF_RENAMED and not chosen.turns_back and _all_are_switched(given):
+            left.words = f"every node has the namespace {known.namespace}"
+            record_end(caller, given, given.read_back)
+        elif chosen.way in _RECORDED or (known.direction != MIGRATE and chosen.way != UNTOUCHED):
+            changes = {"unfinished": not left.as_it_was, "outcome": left.words}
+            update_record(caller, known, "released" if left.as_it_was else "noted", changes=changes)
+    except Failed as failed:
+        # A record that cannot be written changes nothing about the nodes, unless another run has taken them over.
+        if state == IS_INVALIDATED and failed.result.get("code") == _LOCK_LOST:
+            left.code, left.words, left.turns_back = _LOCK_LOST, f"{_LOCK_LOST}: {_TAKEN_OVER}", False
+    return left
 
 
 def _all_are_switched(given: Given) -> bool:
@@ -144,9 +107,10 @@ def _all_are_switched(given: Given) -> bool:
 
 _NOT_SERVING = ("node-unhealthy", "node-not-on-timelock")
 
+_LOCK_LOST = "operator-lock-lost"
 _TAKEN_OVER = (
     "the store is invalidated, and this run has lost its lock. Another run may have started the nodes, so stop nothing"
 )
 
-_WRITTEN_DOWN = ("back", "forward")
-"""The ways on which the store has answered, and is in the state that the run assumes."""
+_RECORDED = (PUT_BACK, IS_INVALIDATED)
+"""The decisions for which the store has answered, and is in the state that the run assumes."""

@@ -2,18 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Follows a step that has failed. Its own failure ends the run for the node: nothing is left to try.
-- name: Choose what to do, and raise the bound where an invalidation may still be under way
-  atlasdb.timelock.handover_step:
-    step: put_back
-  delegate_to: "{{ timelock_delegate }}"
-  become: false
-  register: timelock_chosen
-  when: timelock_is_coordinator
-
+# The service has not passed its point of no return. It serves as before, and its lock is released.
 - name: Let the old login in, and put the nodes back
   ansible.builtin.import_tasks: steps/release_nodes.yml
-
 - name: Say how the service was left, and write it down
   atlasdb.timelock.handover_step:
     step: leave

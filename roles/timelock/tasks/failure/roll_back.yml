@@ -2,20 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Put the service back, or leave it held
-  ansible.builtin.include_tasks: failure/put_back.yml
-  vars: {timelock_step: put_back}
-  when: timelock_awaits_put_back
-
-- name: Keep what went wrong, since no node serves where the service was to go
+# No node has come to serve where the service was to go, so the run takes it back by itself.
+- name: Keep what went wrong
   ansible.builtin.set_fact:
     timelock_given_up: >-
       {{ {'failure': timelock_failure, 'ts': timelock_bound.ts} if timelock_is_coordinator else none }}
     timelock_steps: "{{ ('rename back' if timelock_renaming else 'turn back') | atlasdb.timelock.handover_steps }}"
     timelock_has_failed: false
     timelock_failure:
-  when: timelock_of_coordinator.timelock_left.turns_back | default(false)
 
 - name: Roll back, or rename back
   ansible.builtin.include_tasks: "{{ timelock_steps.files | first }}.yml"
-  when: timelock_of_coordinator.timelock_left.turns_back | default(false)

@@ -53,6 +53,6 @@
   when: timelock_goes_on
 
 - name: Leave the service held if that has failed too
-  ansible.builtin.include_tasks: failure/put_back.yml
+  ansible.builtin.include_tasks: failure/decide.yml
   vars: {timelock_step: put_back}
   when: timelock_awaits_put_back

@@ -15,7 +15,7 @@
     timelock_quiet: {}
     timelock_bound: {}
     timelock_forwarded: {}
-    timelock_after: {}
+    timelock_read_back: {}
     timelock_serving_first: {}
     atlasdb_staged: {}
     atlasdb_offline: {}

@@ -17,7 +17,7 @@
         step: reverse_raise
       delegate_to: "{{ timelock_delegate }}"
       become: false
-      register: timelock_after
+      register: timelock_read_back
       when: timelock_is_coordinator
 
     - name: Let the old login in again, which the embedded configuration carries

@@ -24,7 +24,7 @@
         step: let_migrate
       delegate_to: "{{ timelock_delegate }}"
       become: false
-      register: timelock_after
+      register: timelock_read_back
       when: timelock_is_coordinator
 
     - name: See what its log tells of earlier starts
@@ -63,7 +63,7 @@
         atlasdb_is_switched: "{{ not timelock_part.stops }}"
         atlasdb_run: "{{ timelock_part.run }}"
         # The client has not handed over yet, so the node gets the proofs that an invalidation would require.
-        atlasdb_handover: "{{ timelock_after.first_handover }}"
+        atlasdb_handover: "{{ timelock_read_back.first_handover }}"
       when: timelock_is_coordinator
 
     - name: Wait until it has invalidated the store, and takes timestamps from TimeLock

@@ -15,7 +15,7 @@
         step: read_back
       delegate_to: "{{ timelock_delegate }}"
       become: false
-      register: timelock_after
+      register: timelock_read_back
       when: timelock_is_coordinator
   rescue:
     - name: Note what went wrong

@@ -11,6 +11,7 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import fleet_plan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import Store
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
@@ -41,7 +42,7 @@ def test_of_a_timelock_that_was_not_asked_nothing_is_said(monkeypatch):
         "servers": [], "known_clients": [], "direction": "migrate", "timeout": 1,
         "history_hours": 0, "store_timeout": 0,
     }  # fmt: skip
-    told = fleet_status(fleet_plan.fleet_plan(params, check_mode=False))
+    told = fleet_status(fleet_plan.fleet_plan.__wrapped__(Caller(check_mode=False), **params))
     status = told["services"]["orders"]
     assert (status["timelock"], status["agree"], told["alarming"]) == ("unusable", "?", [])
     assert "timelock-behind-backup" not in status["codes"]
@@ -55,6 +56,6 @@ def test_the_plan_asks_only_for_namespaces_that_timelock_has_and_in_check_mode_f
     monkeypatch.setattr(fleet_plan, "own_namespaces", lambda *_: ["orders", "unknown-to-timelock"])
     monkeypatch.setattr(fleet_plan, "plan_fleet", lambda *_: {})
     params = {**dict.fromkeys(fleet_plan.ARGUMENT_SPEC), "nodes": [], "stores": [], "fresh_timestamps": True}
-    fleet_plan.fleet_plan(params, check_mode)
+    fleet_plan.fleet_plan.__wrapped__(Caller(check_mode), **params)
     assert [call.args[0] for call in timelock.fresh_timestamp.call_args_list] == asked
     assert asked or not timelock.method_calls

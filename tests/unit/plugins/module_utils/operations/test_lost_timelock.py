@@ -9,6 +9,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import fleet_plan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 FRESH = 7_000_000
@@ -46,7 +47,7 @@ def asked(monkeypatch, quorum=True, refusal=None, check_mode=False, **more):
     settings = {**fleets.settings(), "direction": "reverse", "fresh_timestamps": False, "rename_to": None}
     settings.update(rehearsal=None, automatic=False, own_run=None)
     params = {**settings, **more, "nodes": nodes, "stores": [], "host_looks": []}
-    return fleet_plan.fleet_plan(params, check_mode)["services"]["orders"]["fresh_timestamp"]
+    return fleet_plan.fleet_plan.__wrapped__(Caller(check_mode), **params)["services"]["orders"]["fresh_timestamp"]
 
 
 @pytest.mark.parametrize(

@@ -12,6 +12,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import MOVES
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import status_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
@@ -33,6 +34,10 @@ TO_SHOP, TO_ORDERS = (f"rename_namespace.yml -e timelock_rename_to={name} {LIMIT
 
 HELD, SERVING, DEAD = ("held",) * 3, ("timelock",) * 3, ("timelock down seen",) * 3
 HALF_RENAMED = ("timelock down seen shop", "held timelock", "held timelock")
+
+
+def status_for(service):
+    return status_of(ServicePlan.of(service))
 
 
 def plan(states, store=fleets.invalidated, record=None, timelock=THERE, **settings):
@@ -99,7 +104,7 @@ STATES = {
 
 @pytest.mark.parametrize(("state", "expected"), STATES.values(), ids=STATES)
 def test_the_plan_accepts_each_command_that_is_named_unless_something_is_to_be_fixed_first(state, expected):
-    status = status_of(plan(*state))
+    status = status_for(plan(*state))
     named = {key: status[key] for key in ("then", "otherwise", "again") if status[key]}
     assert {**named, **({"first": status["first"]["code"]} if status["first"] else {})} == expected
     for key, command in named.items():
@@ -113,14 +118,14 @@ def test_the_plan_accepts_each_command_that_is_named_unless_something_is_to_be_f
 
 def test_a_stopped_node_of_an_embedded_service_is_started_by_hand_unless_more_is_wrong():
     states = ("leader", "leader down", "leader")
-    status = status_of(plan(states, fleets.store, None, fleets.TIMELOCK))
+    status = status_for(plan(states, fleets.store, None, fleets.TIMELOCK))
     assert (status["start"], status["then"]) == ({"orders-2": "systemctl start orders"}, None)
     older_copy = {**PUT_BACK, "numbers": {"bound": "9000000"}}
-    assert status_of(plan(states, fleets.store, older_copy))["start"] == {}
+    assert status_for(plan(states, fleets.store, older_copy))["start"] == {}
     assert (
-        status_of(plan(states, lambda record: fleets.store(code="bound-out-of-range", reason="Huge.")))["start"] == {}
+        status_for(plan(states, lambda record: fleets.store(code="bound-out-of-range", reason="Huge.")))["start"] == {}
     )
-    assert status_of(plan(states, fleets.invalidated, ENDED))["start"] == {}
+    assert status_for(plan(states, fleets.invalidated, ENDED))["start"] == {}
 
 
 @pytest.mark.parametrize(("playbook", "then"), [("reverse.yml", REVERSE), ("rename_namespace.yml", None)])
@@ -128,7 +133,7 @@ def test_while_the_store_is_away_the_held_nodes_tell_which_playbook_goes_on(play
     nodes = fleets.nodes(*HELD)
     nodes[1]["look"]["probe"]["epoch"].update(epoch=4, playbook=playbook)
     away = {"orders": {"refusal": Refusal("kvs-unreachable", "Refused.")}}
-    status = status_of(plan_fleet(nodes, away, THERE, fleets.settings())["services"]["orders"])
+    status = status_for(plan_fleet(nodes, away, THERE, fleets.settings())["services"]["orders"])
     assert (status["first"]["code"], status["then"], status["otherwise"]) == ("kvs-unreachable", then, None)
 
 

@@ -7,8 +7,15 @@
 from __future__ import annotations
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.kvs_sessions_info import kvs_sessions_info
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_info import timestamp_info
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_invalidate import (
+    timestamp_invalidate,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import coordinator
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.coordinator import Do
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.coordinator import Coordinator
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import attempt
+from ansible_collections.atlasdb.timelock.tests.unit.answering import Answering
 
 AWAY = {"failed": True, "code": "kvs-unreachable"}
 LOST = {**AWAY, "fate_unknown": True}
@@ -39,7 +46,8 @@ def step(clock, answers, patience=60.0, takes=0.0, reconnect_seconds=0.0):
         clock.sleep(takes)
         return answers.pop(0) if len(answers) > 1 else answers[0]
 
-    return Do(run, "timestamp_invalidate", patience, reconnect_seconds)
+    caller = Coordinator(Answering(run), "timestamp_invalidate", patience, reconnect_seconds)
+    return lambda function: attempt(function, {}, caller)
 
 
 @pytest.mark.parametrize(
@@ -55,13 +63,13 @@ def step(clock, answers, patience=60.0, takes=0.0, reconnect_seconds=0.0):
 def test_a_store_is_asked_until_it_answers_and_a_lost_answer_stays_unknown_unless_the_effect_is_seen(
     clock, answers, came
 ):
-    assert step(clock, answers)("timestamp_invalidate", may_fail=True) == came
+    assert step(clock, answers)(timestamp_invalidate) == came
 
 
 @pytest.mark.parametrize(("patience", "takes", "at_most"), [(0, 0, 0), (60, 0, 62), (60, 10, 92)])
 def test_a_step_waits_for_its_timeout_once_however_often_it_asks(clock, patience, takes, at_most):
     do = step(clock, [AWAY], patience, takes)
-    assert do("timestamp_info", may_fail=True) == do("timestamp_invalidate", may_fail=True) == AWAY
+    assert do(timestamp_info) == do(timestamp_invalidate) == AWAY
     assert patience <= clock.now <= at_most
 
 
@@ -69,5 +77,5 @@ def test_a_step_waits_for_its_timeout_once_however_often_it_asks(clock, patience
 def test_after_the_store_was_away_a_forgotten_client_has_time_to_connect_again_before_the_sessions_count(
     clock, answers, seen
 ):
-    came = step(clock, answers, reconnect_seconds=15)("kvs_sessions_info", may_fail=True)
+    came = step(clock, answers, reconnect_seconds=15)(kvs_sessions_info)
     assert (came == REFUSED, clock.now > 15) == (seen, seen)

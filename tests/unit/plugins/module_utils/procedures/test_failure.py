@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handover_step import handover_step
+from ansible_collections.atlasdb.timelock.tests.unit.answering import Answering
 
 HOLDER = {"run_id": "r1"}
 PLAN = {
@@ -33,7 +34,7 @@ def taken(step, given, **answers):
         answer = answers[module]
         return answer.pop(0) if isinstance(answer, list) else answer
 
-    return handover_step({"step": step, "known": KNOWN, **given}, run), asked
+    return handover_step({"step": step, "known": KNOWN, **given}, Answering(run)), asked
 
 
 @pytest.mark.parametrize(("fresh", "raised"), [(20, False), (190, True)])

@@ -13,6 +13,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handov
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import later_stamp, stamp_now
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller
 from ansible_collections.atlasdb.timelock.tests.unit.judged import judged
 
 CLUSTER = {
@@ -104,10 +105,10 @@ def test_judgements_are_made_in_their_order_and_the_first_that_refuses_is_told()
     params = {name: spec.get("default") for name, spec in ARGUMENT_SPEC.items()} | late
     asked = {**params, "that": ["in_time", "bound"], "store": {**ACTIVE, "code": "bound-absent", "reason": "none"}}
     with pytest.raises(Refusal, match="window-too-long"):
-        handover_check(asked, False)
+        handover_check.__wrapped__(Caller(), **asked)
     with pytest.raises(Refusal, match="bound-absent"):
-        handover_check({**asked, "limit": 0.0}, False)
-    assert handover_check({**asked, "limit": 0.0, "store": ACTIVE}, False)["ts"] == "20"
+        handover_check.__wrapped__(Caller(), **{**asked, "limit": 0.0})
+    assert handover_check.__wrapped__(Caller(), **{**asked, "limit": 0.0, "store": ACTIVE})["ts"] == "20"
 
 
 def test_a_service_that_was_down_for_too_long_is_given_up_while_it_can_be_put_back():

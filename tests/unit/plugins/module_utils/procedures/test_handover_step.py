@@ -5,9 +5,11 @@
 
 from __future__ import annotations
 
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_restore import timestamp_restore
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handover_step import handover_step
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import TASKS, Task
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import EFFECTS
+from ansible_collections.atlasdb.timelock.tests.unit.answering import Answering
 
 PLAN = {
     "nodes": ["orders-1"], "nodes_to_stop": ["orders-1"], "todo": "migrate", "repairing": None, "own_begun": False,
@@ -44,7 +46,7 @@ def take(step, given, **answers):
         asked.append((module, part_of or step))
         return {**ANSWERS, **answers}[module]
 
-    return handover_step(given, run), asked
+    return handover_step(given, Answering(run)), asked
 
 
 def given(step, **more):
@@ -83,6 +85,19 @@ def test_the_effect_that_a_step_names_is_one():
 
 
 def test_a_step_can_have_no_effect_that_it_does_not_name(monkeypatch):
-    monkeypatch.setitem(TASKS, "read", Task(lambda do, _given, _seen: do("timestamp_restore")))
+    monkeypatch.setitem(TASKS, "read", Task(lambda caller, _given: timestamp_restore(caller)))
     result, asked = take("read", given("read"))
     assert (result["failed"], asked) == (True, []) and "timestamp_restore is not the effect" in result["msg"]
+
+
+def test_options_that_cannot_be_read_fail_the_step_with_an_unknown_outcome():
+    result, asked = take("read", given("read", known={**KNOWN, "max_proof_age": "soon"}))
+    assert (result["failed"], "code" in result, asked) == (True, False, []) and "soon" in result["msg"]
+
+
+def test_an_exception_of_a_driver_fails_the_step_and_keeps_what_it_has_read():
+    def run(module, _arguments, _step):
+        return ANSWERS[module] if module != "handover_record" else 1 // 0
+
+    result = handover_step(given("read"), Answering(run))
+    assert (result["failed"], "code" in result, result["store"]) == (True, False, STORE)

@@ -67,8 +67,7 @@ def entries(way):
 @pytest.mark.parametrize("way", steps.WAYS)
 def test_the_file_of_a_way_lists_its_steps_in_their_order_and_by_the_titles_that_a_run_prints(way):
     taken = [step for step, _parts in groupby(entry["vars"]["timelock_step"] for entry in entries(way))]
-    # The last entry of a migration or a rename puts the service back by way of recover.yml.
-    assert taken == [*steps.WAYS[way], *([] if way in ("migrate", "automated", "rename") else [steps.PUT_BACK])]
+    assert taken == [*steps.WAYS[way], steps.PUT_BACK]
     titled = {entry["vars"]["timelock_step"]: entry["name"] for entry in entries(way) if entry["name"][0] == "("}
     assert titled == steps.for_role(way)["titles"]
 

@@ -17,15 +17,16 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timelo
     timelock_server_plan,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.holder import holder_of
-from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import attempt
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller, attempt
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server import lock
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.lock import OperatorLocked
 
 ALICE = {"user": "alice", "host": "ops-1", "pid": 7, "since": "2026-11-22T17:03:55Z"}
 
 
 def asked(root, state, run_id, check_mode=False, **options):
     params = {**dict.fromkeys(ARGUMENT_SPEC), "root": str(root), "state": state, "run_id": run_id, **options}
-    return attempt(timelock_server_lock, params, check_mode)
+    return attempt(timelock_server_lock, params, Caller(check_mode))
 
 
 def test_of_many_runs_that_begin_together_one_gets_the_cluster(tmp_path):
@@ -73,9 +74,12 @@ def test_a_lock_that_cannot_be_read_is_nobody_s(tmp_path, text):
 def test_the_plan_names_the_run_that_works_on_the_cluster_unless_its_process_is_gone():
     """Whatever else it sees there: it may be half done."""
     alive = holder_of("first", 1)
-    params = {"nodes": [{"name": "tl-1", "lock": {"epoch": 3, "holder": alive}}], "take_over": None}
-    refused = attempt(timelock_server_plan, params, True)
-    assert refused["code"] == "operator-locked" and "run first" in refused["found"]
-    gone = {**alive, "start": "0"}
+
+    def plan(holder):
+        nodes = [{"name": "tl-1", "lock": {"epoch": 3, "holder": holder}}]
+        return timelock_server_plan.__wrapped__(Caller(check_mode=True), nodes=nodes, take_over=None)
+
+    with pytest.raises(OperatorLocked, match="run first"):
+        plan(alive)
     with pytest.raises(KeyError):  # it goes on to what is missing here
-        attempt(timelock_server_plan, {**params, "nodes": [{"name": "tl-1", "lock": {"holder": gone}}]}, True)
+        plan({**alive, "start": "0"})

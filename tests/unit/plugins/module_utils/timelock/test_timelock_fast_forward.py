@@ -10,7 +10,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils import proofs
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timelock_fast_forward import (
     timelock_fast_forward,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import attempt
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller, attempt
 
 IDENTITY = {
     "type": "cassandra",
@@ -42,7 +42,7 @@ def options(cluster, **others):
 
 
 def test_the_proof_is_one_that_an_invalidation_accepts(cluster):
-    found = attempt(timelock_fast_forward, options(cluster, **RUN), False)
+    found = attempt(timelock_fast_forward, options(cluster, **RUN), Caller())
     proof = found["timelock_proof"]
     assert found["changed"] is True
     proofs.require_timelock(proof, IDENTITY, 5000, 60.0)
@@ -54,34 +54,34 @@ def test_the_proof_is_one_that_an_invalidation_accepts(cluster):
 
 def test_a_namespace_that_is_above_already_is_proved_again_without_a_change(cluster):
     cluster.highest["orders"] = 9000
-    found = attempt(timelock_fast_forward, options(cluster, **RUN), False)
+    found = attempt(timelock_fast_forward, options(cluster, **RUN), Caller())
     assert (found["changed"], found["before"]) == (False, 9001)
     assert found["timelock_proof"]["fresh_timestamp"] == 9003
 
 
 def test_by_hand_there_is_no_proof(cluster):
-    assert attempt(timelock_fast_forward, options(cluster), False)["timelock_proof"] is None
+    assert attempt(timelock_fast_forward, options(cluster), Caller())["timelock_proof"] is None
 
 
 @pytest.mark.parametrize("left_out", sorted(RUN))
 def test_a_proof_that_would_name_less_than_all_is_refused_before_anything_is_asked(cluster, left_out):
-    found = attempt(timelock_fast_forward, options(cluster, **{**RUN, left_out: None}), False)
+    found = attempt(timelock_fast_forward, options(cluster, **{**RUN, left_out: None}), Caller())
     assert found["failed"] is True
     assert cluster.asked("") == []
 
 
 def test_check_mode_proves_nothing(cluster):
-    found = attempt(timelock_fast_forward, options(cluster, **RUN), True)
+    found = attempt(timelock_fast_forward, options(cluster, **RUN), Caller(check_mode=True))
     assert (found["changed"], found["asked"], found["timelock_proof"]) == (True, False, None)
     assert cluster.asked("orders") == []
 
 
 @pytest.mark.parametrize("timestamp", ["", "-1", "1e6", "5000.0", "9007199254740993.0", " 5", "0x10", str(2**63)])
 def test_a_timestamp_that_is_not_spelt_in_digits_is_refused(cluster, timestamp):
-    assert attempt(timelock_fast_forward, options(cluster, timestamp=timestamp), False)["failed"] is True
+    assert attempt(timelock_fast_forward, options(cluster, timestamp=timestamp), Caller())["failed"] is True
     assert cluster.asked("") == []
 
 
 def test_a_timestamp_without_headroom_is_refused(cluster):
-    found = attempt(timelock_fast_forward, options(cluster, timestamp=str(2**63 - 1)), False)
+    found = attempt(timelock_fast_forward, options(cluster, timestamp=str(2**63 - 1)), Caller())
     assert found["code"] == "bound-out-of-range"

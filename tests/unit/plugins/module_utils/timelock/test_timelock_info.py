@@ -8,7 +8,7 @@ from __future__ import annotations
 import functools
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timelock_info import timelock_info
-from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import attempt
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller, attempt
 
 LOST = "lost"
 
@@ -33,23 +33,23 @@ def options(cluster, **others):
 
 
 def test_looking_changes_nothing_and_needs_no_namespace(cluster):
-    found = attempt(timelock_info, options(cluster), False)
+    found = attempt(timelock_info, options(cluster), Caller())
     assert (found["changed"], found["leader"], found["asked"]) == (False, cluster.urls[0], False)
 
 
 def test_a_fresh_timestamp_is_no_change(cluster):
-    found = attempt(timelock_info, options(cluster, namespace="orders", fresh_timestamp=True), False)
+    found = attempt(timelock_info, options(cluster, namespace="orders", fresh_timestamp=True), Caller())
     assert (found["changed"], found["fresh_timestamp"]) == (False, 1)
 
 
 def test_check_mode_takes_no_timestamp(cluster):
-    found = attempt(timelock_info, options(cluster, namespace="orders", fresh_timestamp=True), True)
+    found = attempt(timelock_info, options(cluster, namespace="orders", fresh_timestamp=True), Caller(check_mode=True))
     assert (found["fresh_timestamp"], found["asked"]) == (None, False)
     assert cluster.asked("orders") == []
 
 
 def taken(cluster, **more):
-    return attempt(timelock_info, options(cluster, namespace="orders", fresh_timestamp=True, **more), False)
+    return attempt(timelock_info, options(cluster, namespace="orders", fresh_timestamp=True, **more), Caller())
 
 
 def test_a_namespace_of_which_only_we_took_timestamps_was_quiet_for_as_long_as_was_asked(cluster, took):
@@ -130,9 +130,9 @@ def test_a_timestamp_that_was_taken_again_because_its_answer_was_lost_is_our_own
 def test_a_namespace_is_to_be_quiet_or_to_move(cluster):
     since = taken(cluster)
     assert taken(cluster, quiet_since=since, moved_since=since)["failed"] is True
-    assert attempt(timelock_info, options(cluster, namespace="orders", moved_since=since), False)["failed"] is True
+    assert attempt(timelock_info, options(cluster, namespace="orders", moved_since=since), Caller())["failed"] is True
     asked = options(cluster, namespace="orders", fresh_timestamp=True, moved_since=since)
-    assert attempt(timelock_info, asked, True)["moved"] is None
+    assert attempt(timelock_info, asked, Caller(check_mode=True))["moved"] is None
 
 
 def test_how_long_a_namespace_was_quiet_is_not_guessed_across_a_restart(cluster):
@@ -144,35 +144,35 @@ def test_how_long_a_namespace_was_quiet_is_not_guessed_across_a_restart(cluster)
 def test_nobody_waits_in_check_mode_or_for_a_look_that_takes_nothing(cluster):
     since = taken(cluster)
     asked = options(cluster, namespace="orders", fresh_timestamp=True, quiet_since=since, quiet_seconds=600.0)
-    assert attempt(timelock_info, asked, True)["fresh_timestamp"] is None
-    assert attempt(timelock_info, {**asked, "fresh_timestamp": False}, False)["failed"] is True
+    assert attempt(timelock_info, asked, Caller(check_mode=True))["fresh_timestamp"] is None
+    assert attempt(timelock_info, {**asked, "fresh_timestamp": False}, Caller())["failed"] is True
 
 
 def test_a_fresh_timestamp_of_no_namespace_is_refused(cluster):
-    found = attempt(timelock_info, options(cluster, fresh_timestamp=True), False)
+    found = attempt(timelock_info, options(cluster, fresh_timestamp=True), Caller())
     assert found["failed"] is True
     assert cluster.asked("") == []
 
 
 def test_a_name_that_timelock_does_not_serve_is_refused_even_if_nothing_is_asked_of_it(cluster):
-    assert attempt(timelock_info, options(cluster, namespace="a.b"), False)["code"] == "config-namespace-illegal"
+    assert attempt(timelock_info, options(cluster, namespace="a.b"), Caller())["code"] == "config-namespace-illegal"
 
 
 def test_files_for_tls_that_are_missing_are_refused_by_name(cluster, tmp_path):
     missing = str(tmp_path / "ca.pem")
     secure = [url.replace("http:", "https:") for url in cluster.urls]
-    found = attempt(timelock_info, options(cluster, servers=secure, ca_path=missing), False)
+    found = attempt(timelock_info, options(cluster, servers=secure, ca_path=missing), Caller())
     assert found["code"] == "timelock-tls"
     assert found["found"] == f"ca_path {missing} is no file where the module runs."
     assert all(f"timelock_{name}" in found["do"] for name in ("ca_path", "client_cert", "client_key"))
-    found = attempt(timelock_info, options(cluster, servers=secure, client_key=__file__), False)
+    found = attempt(timelock_info, options(cluster, servers=secure, client_key=__file__), Caller())
     assert found["code"] == "timelock-tls"
-    found = attempt(timelock_info, options(cluster, servers=secure, client_cert=__file__), False)
+    found = attempt(timelock_info, options(cluster, servers=secure, client_cert=__file__), Caller())
     assert found["code"] == "timelock-tls"
-    found = attempt(timelock_info, options(cluster, servers=secure, ca_path=__file__), False)
+    found = attempt(timelock_info, options(cluster, servers=secure, ca_path=__file__), Caller())
     assert found["code"] == "timelock-tls"
 
 
 def test_a_server_without_tls_is_refused_where_https_is_listed(cluster):
     secure = [url.replace("http:", "https:") for url in cluster.urls]
-    assert attempt(timelock_info, options(cluster, servers=secure), False)["code"] == "timelock-tls"
+    assert attempt(timelock_info, options(cluster, servers=secure), Caller())["code"] == "timelock-tls"

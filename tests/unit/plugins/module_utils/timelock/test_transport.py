@@ -250,13 +250,16 @@ def test_authorities_are_loaded_once_and_only_if_certificates_are_checked(answer
 WITHOUT_REQUESTS = """
 import sys
 sys.modules["requests"] = None
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operation import attempt
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import fleet_plan, timelock_server_plan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.client import TimeLock
-def ask(params, check_mode):
+def ask(caller):
     TimeLock(["http://127.0.0.1:1"])
-for operation in (fleet_plan.fleet_plan, timelock_server_plan.timelock_server_plan, ask):
-    print(attempt(operation, {"highest_issued": "5"}, False)["msg"])
+for operation in (fleet_plan.fleet_plan.__wrapped__, timelock_server_plan.timelock_server_plan.__wrapped__, ask):
+    try:
+        operation(None)
+    except Refusal as refusal:
+        print(refusal.result()["msg"])
 """
 
 

@@ -11,21 +11,38 @@ import json
 from types import SimpleNamespace
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_info import timestamp_info
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_invalidate import (
+    timestamp_invalidate,
+)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.coordinator import Coordinator
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import EFFECTS, LOOKS
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.journalled import Journalled, JournalledLook
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.journalled import Journalled, TaskJournal
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.task_caller import TaskCaller
 
 
-@pytest.mark.parametrize("module", sorted(EFFECTS))
-def test_an_effect_is_written_into_the_journal_before_and_after(module):
+@pytest.mark.parametrize("module", sorted({*EFFECTS, *LOOKS}))
+def test_the_action_of_an_effect_or_a_check_writes_into_the_journal(module):
     action = importlib.import_module(f"ansible_collections.atlasdb.timelock.plugins.action.{module}").ActionModule
-    assert issubclass(action, Journalled)
-    assert action.run is Journalled.run
+    assert action.run is Journalled.run or action.operation.__name__ == module
 
 
-@pytest.mark.parametrize("module", sorted(LOOKS))
-def test_a_look_is_written_into_the_journal(module):
-    action = importlib.import_module(f"ansible_collections.atlasdb.timelock.plugins.action.{module}").ActionModule
-    assert action.run is JournalledLook.run
+@pytest.mark.parametrize(
+    ("function", "lines"),
+    [(timestamp_invalidate, [("stop", "begun"), ("stop", "changed")]), (timestamp_info, [("stop", "seen")])],
+)
+def test_an_operation_is_written_alike_whether_its_task_calls_it_or_a_step(tmp_path, function, lines):
+    def written(step, through):
+        journal = TaskJournal(str(tmp_path / step), {"run": "r1", "service": "orders", "step": step}, "migrate.yml")
+        through(TaskCaller(False, journal, lambda _call: {"changed": True}))
+        return [(line["step"], line["came"]) for line in map(json.loads, (tmp_path / step).read_text().splitlines())]
+
+    def as_step(task):
+        caller = Coordinator(task, "timestamp_invalidate")
+        with caller.as_part_of("stop"):
+            function(caller)
+
+    assert written("stop", function) == written("read", as_step) == lines
 
 
 class _Failing:
@@ -43,7 +60,7 @@ class _Invalidating(Journalled, _Failing):
             "atlasdb_service_name": "orders",
             "timelock_step": "invalidate",
         }
-        self._task = SimpleNamespace(check_mode=False)
+        self._task = SimpleNamespace(check_mode=False, args={})
         self._templar = SimpleNamespace(template=lambda value: value)
         self.variables = {**variables, "inventory_hostname": "orders-1"}
 

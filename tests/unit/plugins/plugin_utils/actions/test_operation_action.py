@@ -15,6 +15,7 @@ from ansible_collections.atlasdb.timelock.plugins.action.fleet_plan import Actio
 from ansible_collections.atlasdb.timelock.plugins.action.handover_check import ActionModule as HandoverCheck
 from ansible_collections.atlasdb.timelock.plugins.action.timestamp_info import ActionModule as TimestampInfo
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import boot_id
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import operation
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.operation_action import OperationAction
 
 ON_DELEGATE = {"changed": False, "ran": "on the delegate"}
@@ -24,7 +25,7 @@ HERE = {"changed": False, "ran": "here"}
 class Anything(OperationAction):
     """An action whose operation has no options."""
 
-    operation = staticmethod(lambda _params, _check_mode: dict(HERE))
+    operation = operation({})(lambda _caller: dict(HERE))
 
 
 def perform(action_class, transport, become, arguments, delegate_to=None, task_become=False, answer=None):
@@ -33,8 +34,8 @@ def perform(action_class, transport, become, arguments, delegate_to=None, task_b
     action._connection = SimpleNamespace(transport=transport)
     action._play_context = SimpleNamespace(become=become)
     action._task = SimpleNamespace(args=arguments, check_mode=False, delegate_to=delegate_to, become=task_become)
-    action._execute_module = lambda **_ignored: dict(answer or ON_DELEGATE)
-    action._load_name = "action"
+    action._execute_module = lambda *_module, **_ignored: dict(answer or ON_DELEGATE)
+    action._templar = SimpleNamespace(template=lambda value: value)
     action._loader = None
     return action.perform({})
 
@@ -79,7 +80,7 @@ def by_way_of(via, tmp_path, transport="ssh"):
     action._play_context = SimpleNamespace(become=False)
     action._task = SimpleNamespace(args={}, check_mode=False, delegate_to="gate", become=False)
     action._templar = SimpleNamespace(template=lambda value: value)
-    action._execute_module = lambda **_ignored: dict(ON_DELEGATE)
+    action._execute_module = lambda *_module, **_ignored: dict(ON_DELEGATE)
     return action.perform({"timelock_via": via})
 
 

@@ -21,6 +21,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.
     to_read_again,
     verdict,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
@@ -153,7 +154,7 @@ def test_a_service_whose_steps_have_all_passed_has_failed_if_it_is_read_otherwis
     end = told["services"]["orders"]
     assert (end["outcome"], end["failure"]["code"], told["not_migrated"]) == ("failed", code, ["orders"])
     assert told["last_screen"][0].startswith(headline)
-    assert end["now"] == (now and status_of(now))
+    assert end["now"] == (now and status_of(ServicePlan.of(now)))
 
 
 @pytest.mark.parametrize(

@@ -15,7 +15,7 @@ MIGRATED = {
     "timelock_lock": {"epoch": 1},
     "timelock_released": {"epoch": 1},
     "timelock_bound": {"ts": "10"},
-    "timelock_after": {"fresh_timestamp": 13},
+    "timelock_read_back": {"fresh_timestamp": 13},
 }
 TIMES = {"outage_seconds": 1.5, "window_seconds": 2.25}
 FAILURE = {"step": "read", "code": "bound-moved", "msg": "bound-moved: it moved."}

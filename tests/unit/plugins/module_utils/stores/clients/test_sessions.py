@@ -10,6 +10,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.addresses import AddressSet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import kvs_sessions_info as operation
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import later_stamp, stamp_now
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.sessions import sessions_of, strangers
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.session_names import words
 
@@ -161,7 +162,7 @@ def proof_of(monkeypatch, told, *looks, **more):
     monkeypatch.setattr(operation, "open_store", lambda kvs: Cluster(told))
     params = {name: spec.get("default") for name, spec in operation.ARGUMENT_SPEC.items()}
     params.update(service="orders", run_id="one", epoch=3, seen_before=True, host_looks=list(looks), **more)
-    return operation.kvs_sessions_info(params, False)
+    return operation.kvs_sessions_info.__wrapped__(Caller(), **params)
 
 
 def test_a_proof_is_as_old_as_the_oldest_look_that_it_rests_on(monkeypatch):

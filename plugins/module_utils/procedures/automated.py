@@ -1,0 +1,56 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The steps in which the client of the first node invalidates the store itself (timelock_migration: automated)."""
+
+from __future__ import annotations
+
+from ..bound import ACTIVE
+from ..operations.timestamp_info import timestamp_info
+from .checks.migration import may_migrate_itself, require_within_limit
+from .checks.start_proofs import Evidence
+from .coordinator import (
+    Coordinator,
+    ask_timelock,
+    await_store,
+    lock_arguments,
+    prove_offline,
+    seconds_down,
+    update_record,
+)
+from .given import Given
+from .migrate import prove_first_serves
+from .results import (
+    FirstStart,
+    MayMigrateItself,
+)
+
+
+def let_migrate(caller: Coordinator, given: Given) -> MayMigrateItself:
+    """Record that a client may now invalidate the store itself, provided that the collection could do so.
+
+    The service can be put back until this step. The client pings TimeLock, invalidates its store and fast-forwards, in
+    this order. TimeLock is above TS already, so no timestamp goes back even if the client does less. The client's node
+    needs ``first_handover`` to start.
+    """
+    known, before, found = given.known, given.bound.store, caller.begin(MayMigrateItself())
+    found.proofs = prove_offline(caller, given)
+    fresh = ask_timelock(caller, known, kvs_identity=before["identity"], **lock_arguments(known))
+    found.fresh_timestamp, found.leader = fresh["fresh_timestamp"], fresh["leader"]
+    # The store is read again, since the sessions were checked at a later position than TS was read at.
+    found.store = timestamp_info(caller, kvs=known.kvs)
+    require_within_limit(given.plan, seconds_down(known), known.window_limit)
+    start = may_migrate_itself(given.plan, Evidence.of(known, found, fresh["timelock_proof"]), before)
+    update_record(caller, known, changes={"own_migration": True})
+    found.first_handover, found.accepted_unproven = start
+    return found
+
+
+def migrated(caller: Coordinator, given: Given) -> FirstStart:
+    """Wait until the first node serves on TimeLock and has invalidated the store. The invalidation is checked later."""
+    known, first = given.known, prove_first_serves(caller, given)
+    first.store = await_store(caller, known, lambda store: store["state"] != ACTIVE)
+    timestamp_info(caller, kvs=known.kvs, await_standbys=True)
+    first.fresh_timestamp = ask_timelock(caller, known)["fresh_timestamp"]
+    return first

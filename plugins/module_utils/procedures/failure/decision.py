@@ -1,0 +1,145 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Decides what follows a failed step: the service is put back, rolled back, or stays held.
+
+It stays held for one of several reasons, which messages.py spells out. Some of these allow a rollback.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ...bound import ACTIVE, INVALIDATED
+from ...planning.checks.manual_migration import MISPLACED
+from ...planning.facts import MIGRATE, NEW_LIST, RENAME
+from ...planning.procedures.rollback import AWAY
+from ...planning.service_plan import ServicePlan
+from ...run.operation import Result
+from ..checks.migration import number_of, was_on_timelock
+from ..given import Given
+from ..results import Decision, Lock
+
+UNTOUCHED, PUT_BACK = "untouched", "back"
+IS_INVALIDATED, MAY_MIGRATE_ITSELF, HALF_RENAMED, HALF_ROLLED_BACK = "forward", "itself", "half_renamed", "as_left"
+NEEDS_REPAIR, IS_OLDER, IS_ACTIVE_AGAIN, IS_SHUT_OUT, UNKNOWN = "repair", "older", "reactivated", "shut_out", "unknown"
+"""The values of ``way`` in the results of handover_step and handover_check."""
+
+FIRST_STARTS = ("restart_first", "own_migration")
+"""The steps of a migration in which the first node starts on TimeLock."""
+
+_BEFORE_ANY_NODE = ("prepare", "quiet_stop", "rename_read", "fast_forward", "rename_read_back")
+"""The steps of a rollback and of a rename in which no node has its new configuration yet."""
+
+
+def decide(given: Given, store: Result, raised: Result) -> Decision:
+    """What is done with the service. ``store`` and ``raised`` as in decide_by_store; only a migration has them."""
+    direction, lock = given.known.direction, given.lock
+    if direction == MIGRATE:
+        state = decide_by_store(given.plan, lock, store, given.bound.store, raised, given.started)
+    elif direction == NEW_LIST:
+        # The nodes that an unfinished run of another procedure holds are not this run's to start.
+        state = PUT_BACK if lock and not lock.document.get("unfinished") else UNTOUCHED
+    else:
+        state = decide_by_step(given.plan, lock, given.failure.step, direction)
+    return Decision(
+        way=state,
+        nodes=_nodes_to_put_back(given) if state == PUT_BACK else [],
+        turns_back=state in (IS_INVALIDATED, MAY_MIGRATE_ITSELF, HALF_RENAMED) and _rolls_back(given),
+        accepted_unproven=raised.get("accepted_unproven"),
+    )
+
+
+def decide_by_store(
+    plan: ServicePlan, lock: Lock | None, store: Result, expected: Result, raised: Result, starts: Sequence[Result]
+) -> str:
+    """A failed migration is put back only if its ``store`` is active now, whichever step has failed.
+
+    ``expected`` is the store as the run has read it before, and ``raised`` the result of raising its bound.
+    """
+    if not lock:
+        return UNTOUCHED
+    if store.get("failed") or raised.get("failed"):
+        return UNKNOWN
+    if store["state"] == ACTIVE and not store["code"]:
+        if number_of(store) < _highest_read(plan, expected):
+            return IS_OLDER
+        # A node that was started to migrate itself may do so at any moment.
+        if (store["record"] or {}).get("own_migration"):
+            return MAY_MIGRATE_ITSELF
+        return IS_ACTIVE_AGAIN if _may_be_on_timelock(plan, starts) else PUT_BACK
+    if store["state"] == INVALIDATED and not store["code"]:
+        return IS_INVALIDATED
+    return NEEDS_REPAIR if store["code"] == MISPLACED else UNKNOWN
+
+
+def _highest_read(plan: ServicePlan, expected: Result) -> int:
+    """The highest number that this run has read of the store: nodes that start below it issue timestamps again."""
+    return max(int(number or 0) for number in (plan.bound, plan.backup, expected.get("bound"), expected.get("backup")))
+
+
+def _may_be_on_timelock(plan: ServicePlan, starts: Sequence[Result]) -> bool:
+    """Whether a node may run on TimeLock: this run has tried to start one, or an earlier one had.
+
+    The store was invalidated then, and is active again: a failover lost the write, or an older copy was restored.
+    """
+    return any(start and not start.get("skipped") for start in starts) or was_on_timelock(plan)
+
+
+def decide_by_step(plan: ServicePlan | None, lock: Lock | None, step: str, direction: str) -> str:
+    """A rollback or a rename that has failed in ``step`` is put back only if no node was configured yet.
+
+    A node that had its old configuration before any run began does not count as configured.
+    """
+    if not lock:
+        return UNTOUCHED
+    if plan and step in _BEFORE_ANY_NODE:
+        untouched = not (plan.live or (plan.resuming and plan.embedded) or plan.renamed)
+        # Until every node obeys this run, all that is known of them is what the plan has seen.
+        overtaken = step == "prepare" and _may_be_overtaken(plan, lock.document)
+        # A migration that has never had a serving node leaves nothing to put back.
+        stranded = plan.resuming and not plan.has_served
+        if untouched and not (overtaken or stranded):
+            return PUT_BACK
+    # Another unfinished run may have taken a different direction.
+    began = lock.document.get("direction", MIGRATE) if lock.document.get("unfinished") else MIGRATE
+    return HALF_RENAMED if (direction if began == MIGRATE else began) == RENAME else HALF_ROLLED_BACK
+
+
+def _may_be_overtaken(plan: ServicePlan, document: Result) -> bool:
+    """Whether a node may have got its new file after the ``plan`` read it.
+
+    Another run may have held the service before this run took the lock and read the ``document``. An unfinished run
+    that held nodes may also have sent a command that arrived late.
+    """
+    seen = {key: value for key, value in (plan.record or {}).items() if key not in ("epoch", "holder")}
+    return seen != document or bool(document.get("unfinished") and "held" in plan.modes.values())
+
+
+def _nodes_to_put_back(given: Given) -> list[str]:
+    """For a service on TimeLock, a node that had its embedded file before the run would start on an invalid store."""
+    known, plan = given.known, given.plan
+    if known.direction in (MIGRATE, NEW_LIST):
+        return list(known.nodes)
+    stops, embedded = zip(known.nodes, given.stopped), plan.embedded or ()
+    return [node for node, stop in stops if node not in embedded or (not stop and plan.modes[node] != "held")]
+
+
+def _rolls_back(given: Given) -> bool:
+    """Whether the run rolls back by itself: no node has come to serve where it was to go.
+
+    Either the first nodes were tried there, or TimeLock went away before that. A node that does not answer cannot be
+    proved gone.
+    """
+    known, failure, plan = given.known, given.failure, given.plan
+    if not known.reverse_on_failure or (plan.renames_back if known.direction == RENAME else plan.has_served):
+        return False
+    if failure.step not in FIRST_STARTS:
+        return failure.step == "read_back" and failure.code in AWAY
+    # Only a rename that has given a node the new namespace can be undone.
+    if known.direction == RENAME and not any("started" in start for start in given.started):
+        return False
+    failed = [start.get("failed") for start in given.started[: len(known.first_nodes)]]
+    # If none has failed, the code means that the namespace does not move.
+    return all(failed) or (failure.code == "node-not-on-timelock" and not any(failed))

@@ -1,0 +1,71 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""How a rollback and a rename leave a namespace. Unlike a bound it cannot be invalidated, so it must be idle."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ..operations.timestamp_info import timestamp_info
+from ..run.operation import Result
+from ..timelock.cluster import clocks_ahead
+from .checks.migration import are_young
+from .coordinator import (
+    Coordinator,
+    ask_timelock,
+    lock_arguments,
+    prove_alone,
+    prove_gone,
+)
+from .given import Given, Known
+from .results import (
+    Idle,
+)
+
+
+def quiet_stop(caller: Coordinator, given: Given) -> Idle:
+    """Prove that no client uses the store or takes timestamps from TimeLock once all nodes are gone.
+
+    The whole idle period passes here, so that an idle client too is found while the service can still be put back. A
+    step that is taken again goes on with the period.
+    """
+    known = given.known
+    gone = prove_gone(given)
+    began = given.quiet or _begin_idle_period(caller, known)
+    idle = Idle(written=began.written, proofs=gone + prove_alone(caller, given))
+    # A busy client does not cost the whole period.
+    idle.left = ask_old_namespace(caller, known, quiet_since=began.left, quiet_seconds=0)
+    idle.left = take_last_timestamp(caller, known, idle)
+    idle.young = are_young(idle.proofs, known.max_proof_age)
+    return idle
+
+
+def _begin_idle_period(caller: Coordinator, known: Known) -> Idle:
+    began = Idle(left=ask_old_namespace(caller, known))
+    if known.outage.may_miss_clients:
+        ahead = list(clocks_ahead(began.left).values()) if began.left else []
+        began.written = timestamp_info(caller, kvs=known.kvs, written=True, clocks_ahead=ahead)
+    return began
+
+
+def ask_old_namespace(caller: Coordinator, known: Known, **more: Any) -> Result | None:
+    """The namespace that the service leaves, with a fresh timestamp; None where TimeLock is lost, and not asked."""
+    if known.plan.highest_issued is not None:
+        return None
+    proved_for = {"kvs_identity": known.plan.identity, **lock_arguments(known)}
+    return ask_timelock(caller, known, known.left_namespace, **proved_for, **more)
+
+
+def take_last_timestamp(caller: Coordinator, known: Known, idle: Idle) -> Result | None:
+    """The old namespace's last timestamp, taken after the idle period. All that it issued before are lower."""
+    last = ask_old_namespace(caller, known, quiet_since=idle.left, quiet_seconds=known.outage.quiet_wait)
+    if last and known.outage.may_miss_clients:
+        timestamp_info(caller, kvs=known.kvs, written_before=idle.written)
+    return last
+
+
+def highest_issued(known: Known, last: Result | None) -> int:
+    """The highest timestamp that TimeLock gave out: the ``last`` one, or else the number that its operator names."""
+    return last["fresh_timestamp"] if last else int(str(known.plan.highest_issued))

@@ -1,0 +1,118 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The step with which every procedure begins: take the lock, record the intent, and see the new files staged."""
+
+from __future__ import annotations
+
+import time
+
+from ..operations.kvs_sessions_info import kvs_sessions_info
+from ..planning.facts import NEW_LIST, RENAME
+from ..run.operation import Result
+from ..stores.clients.sessions import HOSTS
+from .checks.migration import proofs_of_nodes, require_planned, require_timelock_above
+from .checks.rollback import require_same_procedure
+from .coordinator import (
+    Coordinator,
+    ask_timelock,
+    update_record,
+)
+from .given import Given, Known, Part
+from .results import (
+    Intent,
+    Lock,
+    Staged,
+)
+from .rolling import prepare_list
+
+
+def lock(caller: Coordinator, given: Given) -> Lock:
+    """Take the service's lock, unless the plan that was just made anew refuses anything."""
+    known = given.known
+    require_planned(given.plan)
+    _require_others_gone(caller, known)
+    taken = update_record(
+        caller, known, "taken", take_over=known.take_over, obeyed_epoch=known.obeyed_epoch,
+        planned_epoch=(given.plan.record or {}).get("epoch", 0),
+    )  # fmt: skip
+    return Lock.of(taken)
+
+
+def _require_others_gone(caller: Coordinator, known: Known) -> None:
+    """Refuse while the nodes still serve, if sessions or locks of others that the plan has found do not go."""
+    in_the_way = {
+        what: [one for one in ones if one["user"] not in known.logins_in_wave]
+        for what, ones in known.plan.in_the_way.items()
+    }
+    if any(in_the_way.values()):
+        kvs_sessions_info(
+            caller, kvs=known.kvs, ignore_sessions=known.ignore_sessions, view=known.plan.view,
+            in_the_way=in_the_way, wait=known.session_wait, refuse=True,
+        )  # fmt: skip
+
+
+def prepare(caller: Coordinator, given: Given) -> Intent:
+    """Record the intent, check that TimeLock serves the namespace, and give the nodes their ``parts``."""
+    known, intent = given.known, caller.begin(Intent())
+    require_same_procedure(given.lock.document if given.lock else {}, known.direction)
+    (prepare_list if known.direction == NEW_LIST else _prepare_outage)(caller, given, intent)
+    intent.parts = {node: _part_of(node, known)._asdict() for node in known.nodes}
+    return intent
+
+
+def _prepare_outage(caller: Coordinator, given: Given, intent: Intent) -> None:
+    """TimeLock creates a namespace on the first request, so the record must show that a leftover one is this service's.
+
+    A rehearsal asks TimeLock nothing, and so claims no namespace.
+    """
+    known, plan = given.known, given.plan
+    intent.document = update_record(caller, known, changes=_intent(known))["document"]
+    if plan.rehearsal:
+        return
+    if plan.highest_issued is None:
+        require_timelock_above(plan, ask_timelock(caller, known, known.left_namespace)["fresh_timestamp"])
+    if known.direction == RENAME:
+        ask_timelock(caller, known)
+
+
+def _intent(known: Known) -> Result:
+    """What the record says of a run that has begun."""
+    plan = known.plan
+    claimed = {} if plan.rehearsal else {"namespace": known.left_namespace, "servers": known.timelock["servers"]}
+    return {
+        "unfinished": True,
+        "direction": known.direction,
+        "service": known.service,
+        "nodes": plan.nodes,
+        "identity": plan.identity,
+        "sessions_seen": plan.sessions_seen,
+        "sessions_recalled": plan.sessions_recalled,
+        "pooler": plan.view.get("pooler"),
+        "fence": plan.fence,
+        "own_migration": plan.own_begun,
+        "repair": plan.repair,
+        "rehearsal": plan.rehearsal,
+        "rename_to": known.namespace if known.direction == RENAME else None,
+        "renamed_from": plan.renamed_from,
+        "renames_back": plan.renames_back,
+        "highest_issued": plan.highest_issued,
+        "highest_proved": plan.highest_proved,
+        **claimed,
+    }
+
+
+def _part_of(node: str, known: Known) -> Part:
+    plan = known.plan
+    return Part(
+        run=known.run, stops=node in plan.nodes_to_stop, anew=node in plan.corrected,
+        starts_first=node in known.first_nodes, has_stop_hook=known.has_stop_hook, fenced=known.fenced,
+        watches_store=known.fenced or known.view["kind"] == HOSTS,
+    )  # fmt: skip
+
+
+def staged(caller: Coordinator, given: Given) -> Staged:
+    """Require that every node has its new file staged. The outage counts from this moment."""
+    proofs_of_nodes(given.plan.nodes_to_stop, given.staged)
+    return Staged(at=time.time())

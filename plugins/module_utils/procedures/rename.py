@@ -1,0 +1,51 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The steps of a rename that differ from those of a migration: TS is the last timestamp of the old namespace."""
+
+from __future__ import annotations
+
+from ..operations.timestamp_info import timestamp_info
+from .checks.start_proofs import Evidence, rename_at, renamed
+from .coordinator import (
+    Coordinator,
+    prove_gone,
+    update_record,
+)
+from .given import Given
+from .leave_namespace import ask_old_namespace, highest_issued, take_last_timestamp
+from .migrate import prove_handed_over
+from .results import (
+    Bound,
+    HandedOver,
+)
+
+
+def rename_read(caller: Coordinator, given: Given) -> Bound:
+    """Take the last timestamp of the old namespace, which is TS, and write it into the record."""
+    known = given.known
+    bound = caller.begin(Bound(store=timestamp_info(caller, kvs=known.kvs)))
+    bound.left = take_last_timestamp(caller, known, given.idle)
+    bound.ts, bound.proofs = str(rename_at(given.plan, highest_issued(known, bound.left))), given.idle.proofs
+    update_record(caller, known, changes={"numbers": {"fresh": bound.ts}})
+    return bound
+
+
+def rename_read_back(caller: Coordinator, given: Given) -> HandedOver:
+    """Read the store and both namespaces.
+
+    A node needs the resulting ``handover`` to start on the new namespace. It proves that the new namespace is above TS,
+    and that the old one has issued no timestamp meanwhile.
+    """
+    known, found = given.known, caller.begin(HandedOver())
+    prove_handed_over(caller, given, found)
+    found.proofs += prove_gone(given)
+    later = ask_old_namespace(caller, known)
+    # The store is read again, since the sessions were checked at a later position than the previous read.
+    found.store = timestamp_info(caller, kvs=known.kvs)
+    evidence = Evidence.of(known, found, given.forwarded.timelock_proof)
+    found.handover, found.accepted_unproven = renamed(
+        given.plan, evidence, found.fresh_timestamp or 0, given.bound.left or {}, later or {}
+    )
+    return found

@@ -1,0 +1,47 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The caller of every operation on the controller, whether a module's own task calls it or a step."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from ...module_utils.operations.handover_record import handover_record
+from ...module_utils.refusal import Refusal
+from ...module_utils.run.holder import holder_gone, holder_of_worker
+from ...module_utils.run.operation import Call, Caller, Result
+from .journalled import TaskJournal
+
+
+class TaskCaller(Caller):
+    """Writes each call into the ``journal``, if the task has one. ``run`` runs it where the task is delegated to."""
+
+    def __init__(self, check_mode: bool, journal: TaskJournal | None, run: Callable[[Call], Result]) -> None:
+        super().__init__(check_mode)
+        self._journal = journal
+        self._run = run
+
+    def perform(self, call: Call) -> Result:
+        run = self._run_as_holder if call.module == handover_record.__name__ else self._run
+        if self._journal is None:
+            return run(call)
+        return self._journal.around(call.module, call.arguments, lambda: run(call), call.step)
+
+    def _run_as_holder(self, call: Call) -> Result:
+        """Write the record with what only the controller knows. Take the lock over from a dead run of this machine."""
+        arguments, journal = dict(call.arguments), self._journal
+        if not arguments.get("holder"):
+            try:
+                holder = holder_of_worker(str(arguments.get("run_id")))
+            except Refusal as refusal:
+                return refusal.result()
+            arguments["holder"] = {**holder, "life_sign": journal.life_sign() if journal else None}
+        # The summary is for readers who can reach the store, but not this machine.
+        if journal and arguments.get("changes") and (summary := journal.summary()) is not None:
+            arguments["changes"] = {**arguments["changes"], "journal": summary}
+        result = self._run(call._replace(arguments=arguments))
+        if result.get("code") == "operator-locked" and "holder" in result and holder_gone(result["holder"]):
+            return self._run(call._replace(arguments={**arguments, "take_over": result["holder"]["run_id"]}))
+        return result
