@@ -11,8 +11,8 @@ from ansible.module_utils.common.validation import check_type_list
 from ..module_utils.client_config.node_facts import describe
 from ..module_utils.client_config.transform import SSL_OPTIONS
 from ..module_utils.operations.client_config_info import ARGUMENT_SPEC, CONFIG, TARGET, TIMELOCK_BLOCK
-from ..module_utils.operations.kvs_login_info import login_tried
-from ..module_utils.planning.node_reach import first_question, reach_of
+from ..module_utils.operations.kvs_login_info import try_login_on_node
+from ..module_utils.planning.node_reach import first_reach_request, reach_result
 from ..module_utils.printable import key_name
 from ..module_utils.proofs import stamp_now
 from ..module_utils.refusal import Refusal
@@ -91,7 +91,7 @@ class ActionModule(Rendering, NodeAction):
         def look_at_node(question: dict | None) -> dict:
             return self.on_node("node_info", {**target, "timelock": question}, task_vars)
 
-        probe = look_at_node(first_question(params))
+        probe = look_at_node(first_reach_request(params))
         if went_wrong(probe):
             return probe
         leaving = params["reverse"] or params["rename_to"]
@@ -113,7 +113,9 @@ class ActionModule(Rendering, NodeAction):
             "ports": [int(port) for port in check_type_list(params["service"].get("ports") or [])],
             "unit": params["service"].get("unit") or "",
             "servers": params["timelock"]["servers"] if params["timelock"] else [],
-            "reach": reach_of(params, config, look, rendered, lambda question: look_at_node(question).get("reach")),
-            "login_tried": login_tried(look, login, lambda asked: self.on_node("kvs_login_info", asked, task_vars)),
+            "reach": reach_result(params, config, look, rendered, lambda question: look_at_node(question).get("reach")),
+            "login_tried": try_login_on_node(
+                look, login, lambda asked: self.on_node("kvs_login_info", asked, task_vars)
+            ),
             **look,
         }

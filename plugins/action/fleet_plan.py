@@ -18,7 +18,7 @@ from ..module_utils.refusal import Refusal
 from ..module_utils.run.operation import Call
 from ..plugin_utils.actions.operation_action import OperationAction
 from ..plugin_utils.inventory.internal_variables import refuse_internal, refuse_left_in_the_inventory
-from ..plugin_utils.inventory.misspelt_options import misspelt, unknown, warnings_of
+from ..plugin_utils.inventory.misspelt_options import find_misspelt, find_unknown, warnings_of
 from ..plugin_utils.inventory.options import (
     OF_THE_PLAN,
     file_warnings,
@@ -49,14 +49,18 @@ class ActionModule(OperationAction):
         if "services" not in result:
             return result
         # Play variables are exempt: the playbook sets some of a role's internal variables there.
-        left = unknown([place for place in given if place.where not in (EXTRA, OF_THE_PLAY)])
+        left = find_unknown([place for place in given if place.where not in (EXTRA, OF_THE_PLAY)])
         refusals = refuse_internal(self._loader), refuse_left_in_the_inventory(left)
         job = self._value_of(task_vars[JOB]) if JOB in task_vars else None
         handed = None if self._task.check_mode else task_vars
         astray = refuse_job(job, self._task.args.get("kept"), result["services"], handed)
         for refusal in filter(None, (*refusals, astray)):
             result = _refused(result, refusal)
-        warnings = [*warnings_of(misspelt(given)), *version_warnings(given), *file_warnings(task_vars, self._value_of)]
+        warnings = [
+            *warnings_of(find_misspelt(given)),
+            *version_warnings(given),
+            *file_warnings(task_vars, self._value_of),
+        ]
         warnings += report_warnings(task_vars, self._value_of)
         warnings += hook_warnings(self._task.args.get("nodes") or [], result["services"])
         return {**result, "table": [*shown_table(result), *warnings]}

@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from ansible.plugins.action import ActionBase
 
-from ..module_utils.planning.outputs.workflow import JOB, ended_well
+from ..module_utils.planning.outputs.workflow import JOB, success_statistic
 from ..module_utils.report.handover_report import ARGUMENT_SPEC, RULES, file_of, summary, with_earlier
 from ..plugin_utils.output.last_screen import note_verdict
-from ..plugin_utils.output.run_reports import report_now, write_of_killed, write_report
+from ..plugin_utils.output.run_reports import build_report, write_killed_runs_reports, write_report
 
 
 class ActionModule(ActionBase):
@@ -33,11 +33,11 @@ class ActionModule(ActionBase):
         try:
             if own:
                 note_verdict(screen)
-                told = summary(report_now(params) if self._task.check_mode else write_report(params))
+                told = summary(build_report(params) if self._task.check_mode else write_report(params))
                 note_verdict(screen and [f"The report of this run: {result['page']}", *screen])
                 data["timelock_run"] = with_earlier(told, (task_vars or {}).get("timelock_run"))
                 result["summary"] = told
-            killed = [] if self._task.check_mode else write_of_killed(params["directory"])
+            killed = [] if self._task.check_mode else write_killed_runs_reports(params["directory"])
             return {**result, "killed": killed}
         except OSError as error:
             found = f"{error.filename or params['directory']}: {error.strerror}"
@@ -45,4 +45,4 @@ class ActionModule(ActionBase):
 
     def _for_later_jobs(self, params: dict, task_vars: dict) -> dict:
         failed = params["plan"].get("refused") or params["verdict"].get("not_migrated")
-        return {} if failed else ended_well(self._templar.template(task_vars.get(JOB)))
+        return {} if failed else success_statistic(self._templar.template(task_vars.get(JOB)))

@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ..module_utils.procedures.arguments import registered, store_host_looks
+from ..module_utils.procedures.arguments import registered_options, store_host_probes
 from ..module_utils.procedures.handover_step import ARGUMENT_SPEC, handover_step
 from ..module_utils.procedures.table import TASKS
 from ..module_utils.refusal import Refusal
@@ -35,4 +35,7 @@ def _of_the_role(whose: str, task_vars: dict) -> dict:
     settings, hostvars = task_vars["timelock_settings"], task_vars["hostvars"]
     nodes = [task_vars, *map(hostvars.raw_get, settings["nodes"][1:])]
     others = (hostvars.raw_get(host) for host in task_vars["ansible_play_batch"] if host not in settings["nodes"])
-    return {**registered(whose, settings, nodes, others), "host_looks": store_host_looks(settings, nodes, hostvars)}
+    return {
+        **registered_options(whose, settings, nodes, others),
+        "host_looks": store_host_probes(settings, nodes, hostvars),
+    }

@@ -16,10 +16,10 @@ from collections.abc import Mapping
 from ansible.playbook.task import Task
 from ansible.plugins.action import ActionBase
 
-from ..module_utils.planning.outputs.verdict import FAILED, outcome, voice_of
+from ..module_utils.planning.outputs.verdict import FAILED, outcome, recorded_results
 from ..module_utils.planning.service_plan import ServicePlan
 from ..module_utils.printable import printable
-from ..module_utils.procedures.table import for_role
+from ..module_utils.procedures.table import steps_for_role
 from ..modules.service_play import ARGUMENT_SPEC
 from ..plugin_utils.actions.preload import preload
 from ..plugin_utils.inner_play import listen, run_play
@@ -63,16 +63,16 @@ class ActionModule(ActionBase):
         except Exception as error:
             msg = f"unexpected: {printable(str(error))}"
             failure = {"timelock_failure": {"step": "play", "code": "unexpected", "msg": msg}}
-        voice = {**failure, **voice_of(service, facts)}
+        voice = {**failure, **recorded_results(service, facts)}
         if outcome(service, voice) == FAILED:
             _FAILED[plan["number"]] = 1
         return {"changed": changed, "voice": voice}
 
-    def _play(self, plan: dict, way: str | None) -> bool:
-        """Run the play, and return whether anything changed. A service that the plan does not move has no ``way``."""
-        if not way:
+    def _play(self, plan: dict, procedure: str | None) -> bool:
+        """Run the play, and return whether anything changed. ``procedure`` is None if the plan moves nothing."""
+        if not procedure:
             return False
-        (entry_point,) = for_role(way)["files"]
+        (entry_point,) = steps_for_role(procedure)["files"]
         around = self._task.get_play()
         role = {"name": "atlasdb.timelock.timelock", "tasks_from": f"{entry_point}.yml", "rolespec_validate": False}
         marks = {"timelock_service_nodes": plan["nodes"]}

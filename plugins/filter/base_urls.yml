@@ -4,7 +4,6 @@
 ---
 DOCUMENTATION:
   name: base_urls
-  author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.2.0
   short_description: For the roles only. The normalized base URLs of TimeLock's servers
   description:
@@ -20,6 +19,7 @@ DOCUMENTATION:
       choices: [https, http]
       required: true
   positional: protocol
+  extends_documentation_fragment: atlasdb.timelock.roles_only
 EXAMPLES: |
   timelock_urls: "{{ ['tl-1:8421', 'https://tl-2:8421/'] | atlasdb.timelock.base_urls('https') }}"
 RETURN:

@@ -4,7 +4,6 @@
 ---
 DOCUMENTATION:
   name: beside_inventory
-  author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.2.0
   short_description: For the roles only. A folder beside the inventory that Ansible does not read as an inventory
   description:
@@ -29,6 +28,7 @@ DOCUMENTATION:
       type: bool
       default: false
   positional: folder, sources, read_again
+  extends_documentation_fragment: atlasdb.timelock.roles_only
 EXAMPLES: |
   timelock_report_dir: >-
     {{ 'timelock-reports' | atlasdb.timelock.beside_inventory(inventory_dir, ansible_inventory_sources) }}

@@ -4,11 +4,8 @@
 ---
 DOCUMENTATION:
   name: call_refusal
-  author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.3.0
   short_description: For the roles only. Why a playbook makes no plan
-  description:
-    - For the role C(timelock) of this collection.
   positional: localhost, tags
   options:
     _input:
@@ -24,6 +21,7 @@ DOCUMENTATION:
       type: list
       elements: str
       required: true
+  extends_documentation_fragment: atlasdb.timelock.roles_only
 EXAMPLES: |
   reason: "{{ 'plan.json' | atlasdb.timelock.call_refusal(hostvars['localhost'], ansible_run_tags) }}"
 RETURN:

@@ -4,11 +4,8 @@
 ---
 DOCUMENTATION:
   name: called_as
-  author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.3.0
   short_description: For the roles only. The playbook of a run
-  description:
-    - For the role C(timelock) of this collection.
   positional: rehearsing, repair
   options:
     _input:
@@ -23,6 +20,7 @@ DOCUMENTATION:
       description: Whether the run is a repair.
       type: bool
       required: true
+  extends_documentation_fragment: atlasdb.timelock.roles_only
 EXAMPLES: |
   playbook: "{{ 'rename' | atlasdb.timelock.called_as(false, false) }}"
 RETURN:

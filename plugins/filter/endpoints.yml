@@ -4,7 +4,6 @@
 ---
 DOCUMENTATION:
   name: endpoints
-  author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.1.0
   short_description: For the roles only. The host and port of each URL
   description:
@@ -15,6 +14,7 @@ DOCUMENTATION:
       type: list
       elements: str
       required: true
+  extends_documentation_fragment: atlasdb.timelock.roles_only
 EXAMPLES: |
   timelock_endpoints: "{{ ['https://tl-1.example.com:8421/timelock/api'] | atlasdb.timelock.endpoints }}"
 RETURN:

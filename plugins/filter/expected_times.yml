@@ -4,7 +4,6 @@
 ---
 DOCUMENTATION:
   name: expected_times
-  author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.2.0
   short_description: For the roles only. The estimated downtime of services and duration of a run
   description:
@@ -13,10 +12,6 @@ DOCUMENTATION:
     - Services that share an outage get no estimate.
   positional: batches, folder, hostvars
   options:
-    _input:
-      description: RV(atlasdb.timelock.fleet_plan#module:services).
-      type: dict
-      required: true
     batches:
       description: The result of P(atlasdb.timelock.service_waves#filter).
       type: dict
@@ -25,10 +20,8 @@ DOCUMENTATION:
       description: The folder with the reports of all runs.
       type: path
       required: true
-    hostvars:
-      description: Ansible's C(hostvars).
-      type: dict
-      required: true
+  extends_documentation_fragment:
+    [atlasdb.timelock.roles_only, atlasdb.timelock.roles_only.services, atlasdb.timelock.roles_only.hostvars]
 EXAMPLES: |
   times: "{{ plan.services | atlasdb.timelock.expected_times(batches, '/var/lib/timelock-reports', hostvars) }}"
 RETURN:

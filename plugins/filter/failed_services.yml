@@ -4,7 +4,6 @@
 ---
 DOCUMENTATION:
   name: failed_services
-  author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.1.0
   short_description: For the roles only. The services that this run has tried and not migrated
   description:
@@ -32,6 +31,7 @@ DOCUMENTATION:
       elements: str
       default: []
       version_added: 0.3.0
+  extends_documentation_fragment: atlasdb.timelock.roles_only
 EXAMPLES: |
   failed: "{{ hostvars['localhost'] | atlasdb.timelock.failed_services(plan.services, lost) }}"
 RETURN:

@@ -33,7 +33,7 @@ from ..module_utils.planning.outputs.plan_lines import plan_lines
 from ..module_utils.planning.service_plan import ServicePlan
 from ..module_utils.procedures import arguments as step_arguments
 from ..module_utils.procedures.arguments import host_looks
-from ..module_utils.procedures.table import called_as, for_role, service_ways
+from ..module_utils.procedures.table import playbook_of_run, procedures_by_service, steps_for_role
 from ..module_utils.refusal import Refusal
 from ..module_utils.report.handover_report import earlier_reports
 from ..module_utils.report.outcome import ends_of
@@ -291,7 +291,7 @@ def known_so_far(settings: Mapping, hostvars: Mapping) -> dict:
 def node_results(settings: Mapping, hostvars: Mapping) -> dict:
     """The task results of each node of a service, and the nodes' looks at the hosts of its store."""
     nodes = [hostvars[node] for node in settings["nodes"]]
-    looks = step_arguments.store_host_looks(settings, nodes, hostvars)
+    looks = step_arguments.store_host_probes(settings, nodes, hostvars)
     return {**step_arguments.node_results(settings, nodes), "host_looks": looks}
 
 
@@ -313,11 +313,11 @@ def expected_times(services: dict, batches: dict, folder: str, hostvars: Mapping
     }
     together = {
         name
-        for name, way in service_ways(services, repair=False).items()
+        for name, way in procedures_by_service(services, repair=False).items()
         if way == MIGRATE and _said(seen[services[name]["coordinator"]], "timelock_start_together")
     }
     reports = earlier_reports(folder)
-    return expected.expected(services, batches, reports, restarts, datetime.fromisoformat(now()), together)
+    return expected.expected_times(services, batches, reports, restarts, datetime.fromisoformat(now()), together)
 
 
 def failed_services(facts, services, lost, wave=()):
@@ -366,7 +366,7 @@ def _reading(plan: dict, hostvars: Mapping) -> dict | None:
 def _voice(service, hostvars):
     """The recorded outcome of a service, from its own play if it had one, else from the run's play."""
     played = hostvars[service["coordinator"]].get("timelock_played")
-    return verdict.voice_of(ServicePlan.of(service), hostvars) if played is None else played.get("voice", {})
+    return verdict.recorded_results(ServicePlan.of(service), hostvars) if played is None else played.get("voice", {})
 
 
 def fleet_status(plan):
@@ -410,9 +410,9 @@ class FilterModule:
             "service_waves": service_waves,
             "expected_times": expected_times,
             "failed_services": failed_services,
-            "handover_steps": for_role,
-            "service_ways": service_ways,
-            "called_as": called_as,
+            "handover_steps": steps_for_role,
+            "service_ways": procedures_by_service,
+            "called_as": playbook_of_run,
             "plan_lines": partial(plan_lines, to_type=to_type),
             "run_verdict": run_verdict,
             "last_reading": last_reading,

@@ -4,16 +4,11 @@
 ---
 DOCUMENTATION:
   name: fleet_status
-  author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.1.0
   short_description: For the roles only. Where every service is now, and what to type next
   description:
     - Turns a plan into a status.
-  options:
-    _input:
-      description: The result of M(atlasdb.timelock.fleet_plan).
-      type: dict
-      required: true
+  extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.roles_only.plan]
 EXAMPLES: |
   lines: "{{ (plan | atlasdb.timelock.fleet_status).lines }}"
 RETURN:

@@ -4,18 +4,16 @@
 ---
 DOCUMENTATION:
   name: handover_steps
-  author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.2.0
   short_description: For the roles only. The steps of a service's handover
-  description:
-    - For the role C(timelock) of this collection.
   options:
     _input:
       description: The direction of the handover, or V(automated) if the clients invalidate the store themselves.
-        V(rolling) is a rehearsal of one node at a time. V(turn back) follows a first start that has failed.
+        V(rolling) is a rehearsal of one node at a time. V(turn back) and V(rename back) follow a failed start.
       type: str
-      choices: [migrate, automated, reverse, rename, new list, rehearse, rolling, turn back]
+      choices: [migrate, automated, reverse, rename, new list, rehearse, rolling, turn back, rename back]
       required: true
+  extends_documentation_fragment: atlasdb.timelock.roles_only
 EXAMPLES: |
   steps: "{{ 'migrate' | atlasdb.timelock.handover_steps }}"
 RETURN:

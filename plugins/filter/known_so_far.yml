@@ -4,21 +4,15 @@
 ---
 DOCUMENTATION:
   name: known_so_far
-  author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.2.0
   short_description: For the roles only. A service's settings, and what its preparation has found out
-  description:
-    - For the role C(timelock) of this collection.
   positional: hostvars
   options:
     _input:
       description: The role's C(timelock_settings).
       type: dict
       required: true
-    hostvars:
-      description: Ansible's C(hostvars).
-      type: dict
-      required: true
+  extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.roles_only.hostvars]
 EXAMPLES: |
   known_so_far: "{{ timelock_settings | atlasdb.timelock.known_so_far(hostvars) }}"
 RETURN:

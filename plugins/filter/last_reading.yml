@@ -4,22 +4,14 @@
 ---
 DOCUMENTATION:
   name: last_reading
-  author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.4.0
   short_description: For the roles only. Which nodes a run reads at its end, and when
   description:
     - The run reads the services that it was to move, and those that the plan did not find wholly up.
     - It first waits until the nodes that it has started have served for C(timelock_steady_seconds).
   positional: hostvars
-  options:
-    _input:
-      description: The result of M(atlasdb.timelock.fleet_plan).
-      type: dict
-      required: true
-    hostvars:
-      description: The variable C(hostvars).
-      type: dict
-      required: true
+  extends_documentation_fragment:
+    [atlasdb.timelock.roles_only, atlasdb.timelock.roles_only.plan, atlasdb.timelock.roles_only.hostvars]
 EXAMPLES: |
   seconds: "{{ (plan | atlasdb.timelock.last_reading(hostvars)).seconds }}"
 RETURN:

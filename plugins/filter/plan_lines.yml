@@ -4,11 +4,8 @@
 ---
 DOCUMENTATION:
   name: plan_lines
-  author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.3.0
   short_description: For the roles only. The plan as a run prints it
-  description:
-    - For the role C(timelock) of this collection.
   options:
     _input:
       description: The plan of the fleet, with its expected times.
@@ -38,6 +35,7 @@ DOCUMENTATION:
       description: Whether the changes of the configurations are shown.
       type: bool
       required: true
+  extends_documentation_fragment: atlasdb.timelock.roles_only
 EXAMPLES: |
   lines: >-
     {{ plan | atlasdb.timelock.plan_lines(

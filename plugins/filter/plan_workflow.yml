@@ -4,7 +4,6 @@
 ---
 DOCUMENTATION:
   name: plan_workflow
-  author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.2.0
   short_description: For the roles only. A plan as a workflow of an automation controller
   description:
@@ -27,6 +26,7 @@ DOCUMENTATION:
         them.
       type: dict
       required: true
+  extends_documentation_fragment: atlasdb.timelock.roles_only
 EXAMPLES: |
   nodes: "{{ ('plan.json' | atlasdb.timelock.plan_workflow(settings, found)).nodes }}"
 RETURN:

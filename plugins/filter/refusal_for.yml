@@ -4,16 +4,14 @@
 ---
 DOCUMENTATION:
   name: refusal_for
-  author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.3.0
   short_description: For the roles only. The message for a mistake that a task has found
-  description:
-    - For the role C(timelock) of this collection.
   options:
     _input:
       description: V(no entry point) or V(no awx.awx).
       type: str
       required: true
+  extends_documentation_fragment: atlasdb.timelock.roles_only
 EXAMPLES: |
   message: "{{ 'no entry point' | atlasdb.timelock.refusal_for }}"
 RETURN:

@@ -4,11 +4,8 @@
 ---
 DOCUMENTATION:
   name: released_locks
-  author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.3.0
   short_description: For the roles only. What became of the locks of a dead run
-  description:
-    - For the role C(timelock) of this collection.
   positional: nodes
   options:
     _input:
@@ -21,6 +18,7 @@ DOCUMENTATION:
       type: list
       elements: dict
       required: true
+  extends_documentation_fragment: atlasdb.timelock.roles_only
 EXAMPLES: |
   locks: "{{ freed.results | atlasdb.timelock.released_locks(nodes) }}"
 RETURN:

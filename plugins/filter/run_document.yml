@@ -4,7 +4,6 @@
 ---
 DOCUMENTATION:
   name: run_document
-  author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.1.0
   short_description: For the roles only. A plan in the format that other programs read
   description:
@@ -12,15 +11,12 @@ DOCUMENTATION:
       and with which versions. The collection's C(docs/json.md) describes the format.
   positional: kind
   options:
-    _input:
-      description: The result of M(atlasdb.timelock.fleet_plan), with C(run_id) added.
-      type: dict
-      required: true
     kind:
       description: The kind of document, such as V(plan) or V(status).
       type: str
       required: true
       choices: [plan, status]
+  extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.roles_only.plan]
 EXAMPLES: |
   text: "{{ plan | atlasdb.timelock.run_document('status') | to_nice_json }}"
 RETURN:

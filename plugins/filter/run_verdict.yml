@@ -4,7 +4,6 @@
 ---
 DOCUMENTATION:
   name: run_verdict
-  author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.1.0
   short_description: For the roles only. How a run ended for each service
   description:
@@ -12,14 +11,6 @@ DOCUMENTATION:
       coordinator, and the times from the run's journal. The last reading decides the outcome, and the next command.
   positional: hostvars, journal_path, check_mode, playbook
   options:
-    _input:
-      description: The result of M(atlasdb.timelock.fleet_plan), with C(run_id) added.
-      type: dict
-      required: true
-    hostvars:
-      description: The variable C(hostvars).
-      type: dict
-      required: true
     journal_path:
       description: The path of the run's journal. If the file is missing, the result has no times.
       type: path
@@ -33,6 +24,8 @@ DOCUMENTATION:
       type: str
       default: migrate.yml
       version_added: 0.4.0
+  extends_documentation_fragment:
+    [atlasdb.timelock.roles_only, atlasdb.timelock.roles_only.plan, atlasdb.timelock.roles_only.hostvars]
 EXAMPLES: |
   verdict: "{{ plan | atlasdb.timelock.run_verdict(hostvars, journal, ansible_check_mode) }}"
 RETURN:

@@ -4,7 +4,6 @@
 ---
 DOCUMENTATION:
   name: server_configuration
-  author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.1.0
   short_description: For the roles only. The configuration file of a TimeLock server
   description:
@@ -30,6 +29,7 @@ DOCUMENTATION:
       description: The password of the key store.
       type: str
       required: true
+  extends_documentation_fragment: atlasdb.timelock.roles_only
 EXAMPLES: |
   text: "{{ cluster | atlasdb.timelock.server_configuration('tl-1:8421', false, password) }}"
 RETURN:

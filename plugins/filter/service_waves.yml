@@ -4,7 +4,6 @@
 ---
 DOCUMENTATION:
   name: service_waves
-  author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.1.0
   short_description: For the roles only. In which order the services move, and how many at a time
   description:
@@ -12,10 +11,6 @@ DOCUMENTATION:
       nothing to do, or are refused, are left out.
   positional: per_wave, side_by_side, forks
   options:
-    _input:
-      description: RV(atlasdb.timelock.fleet_plan#module:services).
-      type: dict
-      required: true
     per_wave:
       description: How many services move at once, wave by wave. The last number holds for all later waves.
       type: list
@@ -31,6 +26,7 @@ DOCUMENTATION:
     forks:
       description: The maximum number of services that move side by side.
       type: int
+  extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.roles_only.services]
 EXAMPLES: |
   sizes: "{{ (plan.services | atlasdb.timelock.service_waves([1, 5])).sizes }}"
 RETURN:

@@ -4,21 +4,15 @@
 ---
 DOCUMENTATION:
   name: service_ways
-  author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.3.0
   short_description: For the roles only. The procedure that each service takes
-  description:
-    - For the role C(timelock) of this collection.
   positional: repair
   options:
-    _input:
-      description: RV(atlasdb.timelock.fleet_plan#module:services).
-      type: dict
-      required: true
     repair:
       description: Whether the run is one of C(repair.yml).
       type: bool
       required: true
+  extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.roles_only.services]
 EXAMPLES: |
   ways: "{{ plan.services | atlasdb.timelock.service_ways(false) }}"
 RETURN:

@@ -4,7 +4,6 @@
 ---
 DOCUMENTATION:
   name: to_type
-  author: the atlasdb.timelock authors (!UNKNOWN)
   version_added: 0.2.0
   short_description: For the roles only. The command for a playbook of the collection, ready to be pasted
   description:
@@ -19,6 +18,7 @@ DOCUMENTATION:
       description: The first words of the line above the command.
       type: str
       required: true
+  extends_documentation_fragment: atlasdb.timelock.roles_only
 EXAMPLES: |
   lines: "{{ 'migrate.yml' | atlasdb.timelock.to_type('To go on') }}"
 RETURN:

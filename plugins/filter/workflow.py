@@ -21,7 +21,7 @@ def plan_workflow(path: str, settings: Mapping, found: Mapping) -> dict:
         workflow.require_usable(found, settings)
     except Refusal as refusal:
         raise AnsibleFilterError(str(refusal)) from None
-    return {**wanted, "is_there": workflow.is_there(wanted["nodes"], found)}
+    return {**wanted, "is_there": workflow.matches_workflow(wanted["nodes"], found)}
 
 
 class FilterModule:

@@ -167,7 +167,7 @@ _PLAIN_VARIABLES = re.compile(r"(SUDO_)?USER(NAME)?|LOGNAME|HOSTNAME|LANG|LC_\w+
 _PLAIN_LENGTH = 8
 
 
-def secrets_of(environment: Mapping[str, str]) -> set[str]:
+def secrets_in_environment(environment: Mapping[str, str]) -> set[str]:
     """The values of an environment that may be secrets. A name need not tell, so only paths and short words are not."""
     found: set[str] = set()
     for name, value in environment.items():
@@ -179,7 +179,7 @@ def secrets_of(environment: Mapping[str, str]) -> set[str]:
     return found
 
 
-def without(text: str, secrets: Iterable[str]) -> str:
+def hide_secrets(text: str, secrets: Iterable[str]) -> str:
     """``text`` without these ``secrets``, wherever they stand, and without what ``redact`` hides."""
     for secret in sorted(filter(None, secrets), key=len, reverse=True):
         pattern = re.escape(secret) if len(secret) >= _SHORT else rf"(?<![^\W_]){re.escape(secret)}(?![^\W_])"

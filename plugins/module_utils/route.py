@@ -13,7 +13,7 @@ from . import addresses
 from .refusal import Refusal
 
 
-class Way:
+class Route:
     """The direct route, which uses every address as given."""
 
     is_straight = True
@@ -32,29 +32,29 @@ class Way:
         return None
 
 
-_taken = Way()
+_current = Route()
 
 
-def taken() -> Way:
-    """The way that this process takes, in all its threads."""
-    return _taken
+def current_route() -> Route:
+    """The route that this process takes, in all its threads."""
+    return _current
 
 
 @contextmanager
-def taking(way: Way) -> Iterator[None]:
-    """Take that ``way`` in the block."""
-    global _taken
-    before, _taken = _taken, way
+def using_route(route: Route) -> Iterator[None]:
+    """Take that ``route`` in the block."""
+    global _current
+    before, _current = _current, route
     try:
         yield
     finally:
-        _taken = before
+        _current = before
 
 
-def explained(refusal: Refusal, places: list[tuple[str, int]]) -> Refusal:
+def with_route_obstacle(refusal: Refusal, places: list[tuple[str, int]]) -> Refusal:
     """The ``refusal`` of a connection to ``places``, extended by the first known obstacle on the route to them."""
     for host, port in places:
-        found = _taken.hindrance(host, port)
+        found = _current.hindrance(host, port)
         if found:
             return Refusal(refusal.code, f"{refusal.found} {found[0]}", found[1])
     return refusal

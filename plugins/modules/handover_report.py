@@ -41,8 +41,7 @@ options:
     description: Whether the certificates of TimeLock's servers were checked.
     type: bool
     default: true
-extends_documentation_fragment:
-  - atlasdb.timelock.attributes
+extends_documentation_fragment: [atlasdb.timelock.attributes, atlasdb.timelock.roles_only]
 attributes:
   check_mode:
     description: Writes nothing.
@@ -50,8 +49,6 @@ attributes:
   diff_mode:
     description: A report is never compared with another.
     support: none
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 """
 
 EXAMPLES = r"""

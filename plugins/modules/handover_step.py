@@ -182,8 +182,7 @@ options:
   let_in:
     description: The result of M(atlasdb.timelock.kvs_login), if it was called to enable the old login again.
     type: dict
-extends_documentation_fragment:
-  - atlasdb.timelock.attributes
+extends_documentation_fragment: [atlasdb.timelock.attributes, atlasdb.timelock.roles_only]
 attributes:
   check_mode:
     description: Behaves like the modules that the step calls.
@@ -193,8 +192,6 @@ attributes:
     support: full
 seealso:
   - module: atlasdb.timelock.handover_check
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 """
 
 EXAMPLES = r"""

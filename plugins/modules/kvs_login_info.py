@@ -14,8 +14,6 @@ description:
     line of C(pg_hba.conf) may treat a node otherwise than the controller.
   - M(atlasdb.timelock.client_config_info) runs it for the new login of a fence.
   - Writes nothing. Uses nothing but Python's standard library, and needs no rights.
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 options:
   servers:
     description: The servers, each as V(host:port) or V([v6]:port). Every address of each is tried.
@@ -47,6 +45,7 @@ options:
       network and files.
     type: int
     version_added: 0.4.0
+extends_documentation_fragment: atlasdb.timelock.roles_only
 attributes:
   check_mode:
     description: The module only reads, in any mode.

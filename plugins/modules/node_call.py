@@ -26,6 +26,7 @@ options:
     type: str
     required: true
     choices: [node_info, node_stage, node_offline, node_online]
+extends_documentation_fragment: atlasdb.timelock.roles_only
 attributes:
   check_mode:
     description: As O(module).
@@ -37,8 +38,6 @@ attributes:
     description: As O(module).
     platforms: posix
     support: full
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 """
 
 EXAMPLES = r"""

@@ -18,8 +18,7 @@ options:
     type: list
     elements: str
     required: true
-extends_documentation_fragment:
-  - atlasdb.timelock.attributes
+extends_documentation_fragment: [atlasdb.timelock.attributes, atlasdb.timelock.roles_only]
 attributes:
   check_mode:
     description: Shows the same lines.
@@ -27,8 +26,6 @@ attributes:
   diff_mode:
     description: Nothing is changed.
     support: none
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 """
 
 EXAMPLES = r"""

@@ -26,8 +26,7 @@ options:
       not begin.
     type: int
     default: 0
-extends_documentation_fragment:
-  - atlasdb.timelock.attributes
+extends_documentation_fragment: [atlasdb.timelock.attributes, atlasdb.timelock.roles_only]
 attributes:
   check_mode:
     description: The task is skipped.
@@ -35,8 +34,6 @@ attributes:
   diff_mode:
     description: The tasks of the play show their own diffs.
     support: none
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 """
 
 EXAMPLES = r"""

@@ -71,8 +71,7 @@ options:
     description: A timestamp that the cluster has issued, in decimal digits.
     type: str
     default: "0"
-extends_documentation_fragment:
-  - atlasdb.timelock.attributes
+extends_documentation_fragment: [atlasdb.timelock.attributes, atlasdb.timelock.roles_only]
 attributes:
   check_mode:
     description: Nothing is written in any mode.
@@ -82,8 +81,6 @@ attributes:
     support: none
 seealso:
   - module: atlasdb.timelock.timelock_server_plan
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 """
 
 EXAMPLES = r"""

@@ -46,6 +46,7 @@ options:
     description: Java's folder. By default the module tries C(JAVA_HOME), C(java) on the path, and the folders in
       C(/usr/lib/jvm).
     type: path
+extends_documentation_fragment: atlasdb.timelock.roles_only
 attributes:
   check_mode:
     description: The module only reads, in any mode.
@@ -55,8 +56,6 @@ attributes:
     support: none
 seealso:
   - module: atlasdb.timelock.timelock_server_plan
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 """
 
 EXAMPLES = r"""

@@ -38,6 +38,7 @@ options:
   holder:
     description: The owner of this run, in the format of RV(holder). By default it is detected automatically.
     type: dict
+extends_documentation_fragment: atlasdb.timelock.roles_only
 attributes:
   check_mode:
     description: Says whether it would change who has the lock.
@@ -47,8 +48,6 @@ attributes:
     support: none
 seealso:
   - module: atlasdb.timelock.handover_record
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 """
 
 EXAMPLES = r"""

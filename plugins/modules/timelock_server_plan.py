@@ -100,8 +100,7 @@ options:
     type: list
     elements: str
     default: []
-extends_documentation_fragment:
-  - atlasdb.timelock.attributes
+extends_documentation_fragment: [atlasdb.timelock.attributes, atlasdb.timelock.roles_only]
 attributes:
   check_mode:
     description: Nothing is written in any mode.
@@ -111,8 +110,6 @@ attributes:
     support: none
 seealso:
   - module: atlasdb.timelock.timelock_server_info
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 """
 
 EXAMPLES = r"""

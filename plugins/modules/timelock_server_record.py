@@ -48,6 +48,7 @@ options:
     type: list
     elements: path
     default: []
+extends_documentation_fragment: atlasdb.timelock.roles_only
 attributes:
   check_mode:
     description: Says whether it would write.
@@ -55,8 +56,6 @@ attributes:
   diff_mode:
     description: Shows no diff.
     support: none
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 """
 
 EXAMPLES = r"""

@@ -12,7 +12,7 @@ from contextlib import closing, suppress
 from dataclasses import dataclass
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import MIGRATE, REVERSE
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.checks.rollback import require_one_way
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.checks.rollback import require_same_procedure
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
@@ -113,6 +113,6 @@ def _begin(store, run_id: str, operator: str, direction: str) -> int:
     """The epoch of a lock that was taken, as a playbook's first step takes it, with where it goes written down."""
     holder = {"run_id": run_id, "user": operator, "host": f"{operator}s-controller", "pid": 1, "since": "now"}
     taken = store.take_lock(holder, SERVICE, None)
-    require_one_way(taken.document, direction)
+    require_same_procedure(taken.document, direction)
     intent = {"unfinished": True, "direction": direction, "service": SERVICE}
     return store.note(Guard(run_id, taken.epoch), intent, False).epoch

@@ -29,7 +29,7 @@ _DECIDING = ("leader", "lock", "timelock", "timelockRuntime", "timestamp", OVERR
 """The blocks whose mere presence matters, and those that a migration removes or writes."""
 
 
-def as_run(block: Mapping, pointer: str, names: Iterable[str]) -> Mapping:
+def apply_java_options(block: Mapping, pointer: str, names: Iterable[str]) -> Mapping:
     """``block`` with the Java options ``names`` applied. ``pointer`` is its position in its file."""
     for name in names:
         keys = _below(name, pointer)
@@ -39,7 +39,7 @@ def as_run(block: Mapping, pointer: str, names: Iterable[str]) -> Mapping:
 
 
 def objections_to_options(names: Iterable[str], pointers: Iterable[str], store: str | None) -> Iterator[Objection]:
-    """Objections to the options that ``as_run`` leaves out.
+    """Objections to the options that ``apply_java_options`` leaves out.
 
     ``pointers`` are those of AtlasDB's blocks in the same file; ``store`` is the type of the key-value service.
     """

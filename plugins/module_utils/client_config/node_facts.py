@@ -19,7 +19,7 @@ from .logins import NewLogin
 from .reading import LEADER, TIMELOCK, ClientConfig, read_config
 from .renaming import to_namespace
 from .reversal import Former, to_embedded
-from .server_list import to_servers
+from .server_list import replace_servers
 from .store_settings import Problem
 from .templated import templated, without_comments
 from .transform import SSL_OPTIONS, TimelockBlock, Transformed, diff, tls_problems, to_timelock
@@ -135,7 +135,7 @@ class NodeConfig:
         if new_list:
             servers = self._options["timelock"]["servers"]
             about = {"version": self.version, "java_options": self._java_options, **self._where(), **said}
-            return to_servers(self.install, self.runtime, servers, **about)
+            return replace_servers(self.install, self.runtime, servers, **about)
         if namespace:
             return to_namespace(self.install, self.runtime, namespace, version=self.version, **self._where(), **said)
         if embedded:

@@ -14,11 +14,11 @@ from ..refusal import Refusal
 from ..timelock.servers import majority
 from .blocks import Block, find_install, find_runtime
 from .documents import Mapping, at, is_placeholder, parse
-from .java_options import as_run, objections_to_options
+from .java_options import apply_java_options, objections_to_options
 from .known_keys import INSTALL, RUNTIME, objections
 from .logins import login_of
 from .namespaces import namespace_of
-from .service_route import ServiceWay, service_way
+from .service_route import ServiceRoute, service_route
 from .store_address import store_address
 from .store_settings import Problem
 from .values import mapping_of, text_of, texts_of
@@ -68,7 +68,7 @@ class ClientConfig:
     store: str | None = None
     login: str | None = None
     kvs: dict | None = field(default=None, repr=False)
-    way: ServiceWay | None = None
+    way: ServiceRoute | None = None
     harmless_keys: list = field(default_factory=list)
     remarks: list[str] = field(default_factory=list)
     timelock: ConfiguredTimelock | None = None
@@ -171,12 +171,12 @@ def _read(
     document = parse(texts[0], names[0])
     block = find_install(document, root)
     options = [name for name in java_options if name not in harmless_keys]
-    install = as_run(block.node, block.pointer, options)
+    install = apply_java_options(block.node, block.pointer, options)
     found["root"] = block.pointer
     runtime = _runtime(found, document, texts[1], names[1], runtime_root)
     in_file = [block.pointer]
     if runtime and found["runtime_in"] == "install":
-        runtime = as_run(runtime, found["runtime_root"], options)
+        runtime = apply_java_options(runtime, found["runtime_root"], options)
         in_file.append(found["runtime_root"])
     found["mode"] = _mode(found, install, runtime, version)
     kvs = mapping_of(install, "keyValueService", "keyValueService")
@@ -204,7 +204,7 @@ def _read(
     open_ = [one.problem for one in unsettled if not one.is_remark]
     found["problems"] += open_
     found["kvs"] = None if open_ else address.kvs
-    found["way"] = service_way(kvs, of_runtime, version) if found["kvs"] else None
+    found["way"] = service_route(kvs, of_runtime, version) if found["kvs"] else None
 
 
 def _runtime(found: dict, document, runtime_text, name, runtime_root) -> Mapping | None:

@@ -20,7 +20,7 @@ from .transform import Transformed, diff
 from .values import mapping_of, texts_of
 
 
-def to_servers(
+def replace_servers(
     install_text: str,
     runtime_text: str | None,
     servers: list[str],
@@ -47,9 +47,9 @@ def to_servers(
     after = {name: proved(plan, texts[name]) for name, plan in plans.items()}
     _require_same_but_servers(before, read_config(texts["install"], texts.get("runtime"), **where), servers)
     changed = [name for name, plan in plans.items() if plan.changes]
-    words = "".join(diff(name, documents[name], after[name]) for name in changed)
+    diffs = "".join(diff(name, documents[name], after[name]) for name in changed)
     summary = [f"servers {', '.join(servers)} instead of {', '.join(before.timelock.servers)}."]
-    return Transformed(texts["install"], texts.get("runtime"), changed, words, summary)
+    return Transformed(texts["install"], texts.get("runtime"), changed, diffs, summary)
 
 
 def _planned(

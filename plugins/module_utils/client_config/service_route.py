@@ -20,7 +20,7 @@ _NAME = "ApplicationName"
 _LONGEST_NAME = 63
 
 
-class ServiceWay(NamedTuple):
+class ServiceRoute(NamedTuple):
     """What the configuration says, without the login. Whatever only the service can resolve is left out, or None."""
 
     hosts: list[str | None]
@@ -34,8 +34,8 @@ class ServiceWay(NamedTuple):
     shows_certificate: bool
 
 
-def service_way(block: Mapping, runtime: Mapping | None, version: str | None) -> ServiceWay | None:
-    """The way in a ``keyValueService`` block that store_address has read without a problem; None for Cassandra."""
+def service_route(block: Mapping, runtime: Mapping | None, version: str | None) -> ServiceRoute | None:
+    """The route in a ``keyValueService`` block that store_address has read without a problem; None for Cassandra."""
     connection = mapping_of(block, "connection", "keyValueService.connection")
     if connection is None or text_of(block, "type", "keyValueService") != "relational":
         return None
@@ -47,7 +47,7 @@ def service_way(block: Mapping, runtime: Mapping | None, version: str | None) ->
     name = _among_properties(connection) if name is None else name
     otherwise = "verify-full" if ssl is not None and str(ssl).lower() != "false" else "prefer"
     mode = _known(settings.get("sslmode") or otherwise)
-    return ServiceWay(
+    return ServiceRoute(
         hosts=[(_known(host) or "").strip("[]") or None for host, _port in servers],
         ports=[int(str(port)) for _host, port in servers],
         database=_known(settings.get("user") if settings.database is None else settings.database),

@@ -35,10 +35,10 @@ def try_hold(node: Node) -> None:
     node.manager.remove_barrier()
     command = Starting(node, []).start()
     sign = _sign_of_life(node, seen, command)
-    look = node.probe.look(seen)
-    (command.leave if look.running else command.kill)()
+    probe = node.probe.look(seen)
+    (command.leave if probe.running else command.kill)()
     node.manager.install_barrier(node.install.marker)
-    if look.running or look.state.active:
+    if probe.running or probe.state.active:
         offline.stop_service(node, seen)
     if not hold.is_intact(node.install, marker):
         disk.write(path, text, hold.original_ownership(node.install, marker))
@@ -58,19 +58,19 @@ def _sign_of_life(node: Node, seen: dict[str, Any], command: Command) -> str | N
     mains: set[int] = set()
     readers: set[int] = set()
     while time.monotonic() < began + node.service.start_timeout:
-        outcome, look = command.poll(0), node.probe.look(seen)
+        outcome, probe = command.poll(0), node.probe.look(seen)
         # systemd hands a listening socket to a process before that has read any file.
-        if look.running and not node.manager.starts_on_demand and node.probe.sight(look)["listening_own"]:
+        if probe.running and not node.manager.starts_on_demand and node.probe.sight(probe)["listening_own"]:
             return "it listens on its port"
-        if look.running and (node.probe.health(look) or {}).get("ok"):
+        if probe.running and (node.probe.health(probe) or {}).get("ok"):
             return "it is healthy"
-        main = look.state.main & set(look.pids)
+        main = probe.state.main & set(probe.pids)
         # A supervisor, or a wrapper, may start it again and again.
-        if (mains - main and outcome is not None) or len(readers - set(look.pids)) >= _TRIES:
+        if (mains - main and outcome is not None) or len(readers - set(probe.pids)) >= _TRIES:
             return None
         mains |= main
-        readers |= {pid for pid in look.pids if look.ownership.bears(pid)}
-        if look.running or outcome is None:
+        readers |= {pid for pid in probe.pids if probe.ownership.bears(pid)}
+        if probe.running or outcome is None:
             last_busy = time.monotonic()
         elif outcome.status != 0 or time.monotonic() > last_busy + _LATE_SECONDS:
             return None

@@ -18,15 +18,15 @@ import time
 from ..refusal import Refusal
 from . import offline, staging
 from .commands.as_service import Place
-from .commands.launch import after_stop
-from .failed_start.cause import Cause, short
+from .commands.launch import predict_stop
+from .failed_start.cause import Cause, shorten
 from .files import disk, hold, plain_file, switching
 from .files.config_in_use import named_instead
 from .files.epoch import read_epoch
 from .files.names import Beside
-from .files.own_files import look_at
+from .files.own_files import probe_own_files
 from .node import Node
-from .processes.java import detours, java_options
+from .processes.java import java_options, routing_options
 from .processes.probe import Look
 from .service import Service
 from .tls.reach import reach
@@ -81,10 +81,10 @@ def look(
         "objections": node.probe.objections(seen),
         "start_command": _how_to_start(node),
         "manager_state": seen.state.words,
-        **after_stop(node, seen),
+        **predict_stop(node, seen),
         "health": health,
         "cause": None if marker and not seen.running else _cause(node, seen, process, health, log_path),
-        **look_at(node, seen, folders, required_files),
+        **probe_own_files(node, seen, folders, required_files),
         "reach": _reach(node, seen, marker or record, timelock) if timelock else None,
         "python": platform.python_version(),
     }
@@ -105,7 +105,7 @@ def _cause(node: Node, seen: Look, process: dict, health: dict | None, log_path:
     cause.see(seen.pids)
     told = cause.tell(seen)
     return {
-        "line": told.line or short(what),
+        "line": told.line or shorten(what),
         "evidence": f"{node.service.name} does not serve: {what}. {told.evidence}",
     }
 
@@ -120,7 +120,7 @@ def _how_to_start(node: Node) -> str:
 def _reach(node: Node, seen: Look, marker: dict | None, timelock: dict) -> dict:
     settings = json.loads(timelock["ssl_json"])
     found = reach(Place.of(node, seen, marker), timelock["servers"], settings, timelock["connect"])
-    return {**found, "detours": detours(node.processes, seen.pids)}
+    return {**found, "detours": routing_options(node.processes, seen.pids)}
 
 
 def _require_commands(service: Service) -> None:

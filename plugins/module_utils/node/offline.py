@@ -15,8 +15,7 @@ from collections.abc import Iterable
 from ..addresses import Endpoints
 from ..refusal import Refusal
 from . import staging
-from .commands import environment as heritage
-from .commands import launch
+from .commands import environment as heritage, launch
 from .commands.command import Command
 from .files import hold, switching
 from .files.epoch import Run
@@ -187,7 +186,7 @@ def stop_service(node: Node, seen: dict, planned: list[dict] | None = None, rest
 def _ask_to_stop(node: Node, seen: dict, deadline: float) -> Command:
     """Begin the stop command. An engine takes no note of a stop between two restarts, so that is asked again."""
     while True:
-        command = Command(node.manager.stop, node.manager.folder, True, launch.of_stop(node, seen.get("user")))
+        command = Command(node.manager.stop, node.manager.folder, True, launch.launch_for_stop(node, seen.get("user")))
         outcome = command.poll(deadline - time.monotonic()) if node.manager.restarts_while_held else None
         if outcome is None or outcome.status is None or time.monotonic() > deadline:
             return command

@@ -14,7 +14,7 @@ from . import offline, staging
 from .commands import launch, login
 from .commands.as_service import resolve_for
 from .commands.command import Command, Outcome
-from .failed_start.cause import Cause, short
+from .failed_start.cause import Cause, shorten
 from .files import disk, hold, switching
 from .files.epoch import Run
 from .files.names import is_hold
@@ -275,7 +275,7 @@ class Starting:
         manager = self._node.manager
         self.started = True
         manager.before_start()
-        return Command(manager.start, manager.folder, False, launch.of_start(self._node, self._user, as_login))
+        return Command(manager.start, manager.folder, False, launch.launch_for_start(self._node, self._user, as_login))
 
     def await_service(self, command: Command | None) -> tuple[dict, float]:
         """Wait until the service serves. Return the proof, and the time.monotonic from before the look behind it.
@@ -390,7 +390,7 @@ class Starting:
             raise Refusal("config-rewritten", f"{found} {self._take_down()}" + (f" {said}" if missing else ""))
         line, do = told.line, missing.do
         if outcome is not None and outcome.status in (None, 126, 127) and not look.running:
-            line = line or short(f"the start command {outcome}")
+            line = line or shorten(f"the start command {outcome}")
             do = "Correct the start command, or install the program that it calls."
         found = f"{name} does not serve after its start: {missing.what}" + (f": {line.rstrip('.')}." if line else ".")
         if len(replaced := self._mains - set(look.pids)) >= _REPLACED:
@@ -403,7 +403,7 @@ class Starting:
         """Take the service out of any session that it is still in, and return whether it outlives that."""
         if not how.scope:
             return True
-        login.leave(how.scope, list(filter(login.in_a_login, look.pids)))
+        login.leave_login(how.scope, list(filter(login.is_in_login, look.pids)))
         return not any(map(login.ends_at_logout, look.state.main))
 
     def other_user(self, proof: dict) -> str | None:
@@ -412,8 +412,10 @@ class Starting:
         now = sorted({user["uid"] for user in users if user})
         if not self._user or not now or self._user["uid"] in now:
             return None
-        was, name = login.name_of(self._user["uid"]), self._node.service.name
-        return f"{name} ran as {was}, and runs as {login.name_of(now[0])} now. Have its start command choose the user."
+        was, name = login.user_name(self._user["uid"]), self._node.service.name
+        return (
+            f"{name} ran as {was}, and runs as {login.user_name(now[0])} now. Have its start command choose the user."
+        )
 
     def _take_down(self) -> str:
         """Stop a service that may take its timestamps from the wrong place, and say how that went."""

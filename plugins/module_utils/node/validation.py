@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from .. import masking
 from ..refusal import Refusal
-from .commands import environment as heritage
+from .commands import environment as kept_environment
 from .commands.as_service import Place
 from .commands.command import Command
 from .commands.launch import Launch
@@ -96,10 +96,10 @@ def _run(node: Node, arguments: list[str], folder: str, launch: Launch, texts: l
     running.kill()
     if outcome is not None and outcome.status == 0:
         return
-    secrets = masking.secrets_of(launch.setting.environment if launch.setting else os.environ)
+    secrets = masking.secrets_in_environment(launch.setting.environment if launch.setting else os.environ)
     secrets = secrets.union(*map(masking.secrets_in, (*texts, *arguments, " ".join(arguments))))
     if outcome is not None and outcome.status is None:
-        found = f"atlasdb_validate_command {masking.without(str(outcome), secrets)}."
+        found = f"atlasdb_validate_command {masking.hide_secrets(str(outcome), secrets)}."
         raise Refusal("inventory-vars-invalid", found, f"{_CORRECT_IT} It runs without a shell, as the service's user.")
     ended = f"has not ended within {node.service.start_timeout} s" if outcome is None else f"ends with {outcome}"
     printed = excerpt(running.printed(), secrets)
@@ -117,7 +117,7 @@ def _as_the_service(node: Node, seen: Look, marker: dict | None) -> tuple[str, L
     place = Place.of(node, seen, marker or switching.read_record(node.install))
     if place.is_gone or (place.pid is not None and FileView(node.processes, place.pid).has_own_root):
         return "/", Launch()  # a container's user and variables mean nothing to the host
-    left = heritage.of(node, seen) or heritage.recall(node)
+    left = kept_environment.of_service(node, seen) or kept_environment.recall(node)
     if left is None or place.user is None:
         return place.folder or "/", Launch(place.user)
     had = {name: value for name, value in left.setting.environment.items() if name not in _NOT_FOR_A_SECOND_PROCESS}

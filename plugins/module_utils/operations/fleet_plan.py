@@ -19,19 +19,19 @@ from ..planning.checks.fence import old_login
 from ..planning.checks.timelock_checks import own_namespaces
 from ..planning.facts import MIGRATE, NEW_LIST, RENAME, REVERSE, ROLLING, WHOLE, Node
 from ..planning.fleet import plan_fleet
-from ..planning.punches import punch_look
-from ..planning.sessions.route import Asked, followed
+from ..planning.punches import read_punches
+from ..planning.sessions.route import Asked, follow_nodes_to_store
 from ..planning.sessions.spare_poolers import Fleet, SparePoolers
 from ..proofs import boot_id
 from ..refusal import Refusal
-from ..route import taken
+from ..route import current_route
 from ..run.holder import holder_gone, is_young
 from ..run.operation import Caller, Result, operation
 from ..stores.clients.pgbouncer import read_console
 from ..stores.clients.sessions import STORE, sessions_of
 from ..stores.interface import STORE_AWAY, Store
 from ..stores.opening import open_store, trust_in
-from ..timelock.cluster import clocks_ahead, look, open_timelock
+from ..timelock.cluster import clocks_ahead, open_timelock, probe_cluster
 from ..timelock.exchange import require_requests
 from .kvs_sessions_info import HOST_LOOKS, IGNORE_SESSIONS, KNOWN_CLIENTS
 from .timestamp_info import describe_store
@@ -40,7 +40,7 @@ _AGAINST = ("fence-unsupported", "fence-denied")
 
 
 def fence_look(store: Store, kvs: dict, old: str | None, new: dict | None) -> dict:
-    """See planning.fence. Writes nothing; raises Refusal as ``store`` does."""
+    """See planning.checks.fence. Writes nothing; raises Refusal as ``store`` does."""
     look = {"new": new["username"] if new else None, "old": old, "state": None, "untried": None, "trial": None}
     try:
         state = store.login(old) if old else None
@@ -134,7 +134,7 @@ def fleet_plan(caller: Caller, **params: Any) -> Result:
         "rehearsal": params["rehearsal"],
         "highest_issued": params["highest_issued"],
         "is_automatic": params["automatic"],
-        "resolve": lru_cache(maxsize=None)(taken().addresses_of),
+        "resolve": lru_cache(maxsize=None)(current_route().addresses_of),
     }
     shared = any(view.get("view", {}).get("kind", STORE) != STORE for view in stores.values())
     nodes = _located(params["nodes"]) if shared else params["nodes"]
@@ -145,7 +145,7 @@ def _located(nodes: list) -> list:
     """``nodes``, with the inventory's ``addresses`` added for each node that has no observed connection."""
     unseen = [node for node in nodes if not Node.of(node).process.sockets]
     with ThreadPoolExecutor(NAMES_AT_ONCE) as pool:
-        addresses = pool.map(taken().addresses_of, [node["host"] for node in unseen])
+        addresses = pool.map(current_route().addresses_of, [node["host"] for node in unseen])
         found = dict(zip((node["name"] for node in unseen), addresses))
     return [{**node, "addresses": found.get(node["name"], [])} for node in nodes]
 
@@ -172,13 +172,13 @@ def _look_at_store(named: dict, params: dict, ahead: dict, fleet: Fleet) -> dict
             view.update(sessions_of(store, named["ignore_sessions"], params["host_looks"]))
             view.update(describe_store(store))
             view["replication"] += map(asdict, of_ports)
-            view["punches"] = punch_look(store, nodes, params["history_hours"], ahead)
+            view["punches"] = read_punches(store, nodes, params["history_hours"], ahead)
             view["elsewhere"] = store.records_elsewhere([node.name for node in nodes])
             if new or (view["record"] or {}).get("fence"):
                 view["fence"] = fence_look(store, kvs, old_login(nodes, view["record"] or {}), new)
-            local = [node["name"] for node in params["nodes"] if node.get("is_local") and taken().is_straight]
+            local = [node["name"] for node in params["nodes"] if node.get("is_local") and current_route().is_straight]
             asked = Asked(params["direction"], _is_lost(params), kvs, local, read_console)
-            view.update(followed(view, nodes, params["host_looks"], asked))
+            view.update(follow_nodes_to_store(view, nodes, params["host_looks"], asked))
             view.update(SparePoolers(named["service"], view, nodes, fleet, asked).seen(named["poolers"]))
     except Refusal as refusal:
         view["refusal"] = refusal
@@ -189,7 +189,7 @@ def _look_at_timelock(params: dict) -> dict:
     """TimeLock's namespaces and ``silent`` servers, or why it cannot be used. ``fresh`` is still empty."""
     nothing: dict = {"refusals": [], "namespaces": [], "fresh": {}, "ahead": {}}
     try:
-        seen = look(open_timelock(params))
+        seen = probe_cluster(open_timelock(params))
         silent = [f"{node['url']} {node['error']}" for node in seen["nodes"] if not node["reachable"]]
         return {**nothing, "namespaces": seen["namespaces"], "silent": silent, "ahead": clocks_ahead(seen)}
     except Refusal as refusal:

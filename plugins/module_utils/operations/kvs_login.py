@@ -16,7 +16,7 @@ from ..run.operation import Caller, Result, operation
 from ..stores.interface import LoginChange, Store
 from ..stores.lock import require_guard
 from ..stores.opening import open_store
-from ..stores.session_names import words
+from ..stores.session_names import describe_sessions
 
 DISABLED = "disabled"
 
@@ -89,6 +89,6 @@ def _result(login: str, change: LoginChange) -> dict:
         "before": before,
         "after": after,
         "sessions": change.ended,
-        "ended": words(change.ended),
+        "ended": describe_sessions(change.ended),
         "diff": {"before": before, "after": after},
     }

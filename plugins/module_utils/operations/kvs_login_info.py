@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Has a node try the new login of a fence, by the way that its own configuration names."""
+"""Has a node try the new login of a fence, by the route that its own configuration names."""
 
 from __future__ import annotations
 
@@ -14,36 +14,36 @@ from ..client_config.reading import TIMELOCK
 _TLS = ("sslmode", "ca_path")
 
 
-def login_tried(look: Mapping, login: Mapping | None, on_node: Callable[[dict], dict]) -> dict | None:
+def try_login_on_node(facts: Mapping, login: Mapping | None, on_node: Callable[[dict], dict]) -> dict | None:
     """What kvs_login_info says, which ``on_node`` runs; None unless the node is to get ``login`` on PostgreSQL.
 
-    ``look`` is the result of client_config_info so far.
+    ``facts`` is the result of client_config_info so far.
     """
-    config = look["config"] or {}
-    way = config.get("way")
-    if not login or not way or config["shared"]["mode"] == TIMELOCK:
+    config = facts["config"] or {}
+    route = config.get("way")
+    if not login or not route or config["shared"]["mode"] == TIMELOCK:
         return None
-    servers = _servers(way, look["probe"]["process"]["sockets"])
-    if way["shows_certificate"]:
+    servers = _servers(route, facts["probe"]["process"]["sockets"])
+    if route["shows_certificate"]:
         return _untried("the service shows a client certificate")
-    if not servers or not way["sslmode"]:
+    if not servers or not route["sslmode"]:
         return _untried("only the service itself can resolve its connection's settings")
-    database = way["database"] or look["kvs"]["database"]
-    process, tls = look["probe"]["process"], {key: way[key] for key in _TLS}
+    database = route["database"] or facts["kvs"]["database"]
+    process, tls = facts["probe"]["process"], {key: route[key] for key in _TLS}
     result = on_node({"servers": servers, "database": database, "pid": process.get("main"), **login, **tls})
     if "sessions" not in result:
         return _untried(str(result.get("msg") or "no reason given").rstrip("."))
     # A container may have an address of its own, which the server's rules know instead of the host's.
-    apart = process["sockets"] and not any(split(end)[1] in way["ports"] for end in process["connected"])
+    apart = process["sockets"] and not any(split(end)[1] in route["ports"] for end in process["connected"])
     unclear = [one for one in result["denied"] if apart and "pg_hba.conf" in one]
     denied = [one for one in result["denied"] if one not in unclear]
     return {"sessions": result["sessions"], "denied": denied, "untried": result["untried"] + unclear}
 
 
-def _servers(way: Mapping, sockets: list[Mapping]) -> list[str]:
+def _servers(route: Mapping, sockets: list[Mapping]) -> list[str]:
     """The servers of the configuration. Where a placeholder hides a host, the node's connections show it."""
     found = []
-    for host, port in zip(way["hosts"], way["ports"]):
+    for host, port in zip(route["hosts"], route["ports"]):
         found += [f"[{host}]:{port}"] if host else [one["remote"] for one in sockets if split(one["remote"])[1] == port]
     return list(dict.fromkeys(found))
 

@@ -17,11 +17,11 @@ from ..client_config.service_route import DRIVERS_NAME
 from ..proofs import SERVICE_KIND, stamp_now
 from ..refusal import Refusal
 from ..run.operation import Caller, Result, operation
-from ..stores.clients.messages import AWAIT_THE_LOCK, advice, holders
+from ..stores.clients.messages import AWAIT_THE_LOCK, advice, describe_lock_holders
 from ..stores.clients.pgbouncer import read_console
 from ..stores.clients.sessions import NODES, listed, sessions_of, strangers, with_spare_lists
 from ..stores.opening import open_store
-from ..stores.session_names import words
+from ..stores.session_names import describe_sessions
 
 HOST_LOOKS = {"type": "list", "elements": "dict", "default": []}
 KNOWN_CLIENTS = {"type": "list", "elements": "str", "default": []}
@@ -94,7 +94,9 @@ def kvs_sessions_info(
             time.sleep(0.1)
     if refuse:
         if locks:
-            raise Refusal("kvs-lock-held", f"The timestamp table is locked by {holders(locks)}.", AWAIT_THE_LOCK)
+            raise Refusal(
+                "kvs-lock-held", f"The timestamp table is locked by {describe_lock_holders(locks)}.", AWAIT_THE_LOCK
+            )
         do = advice(sessions, _names(kvs, planned), ignore_sessions) if "server" in seen else None
         require_nobody(sessions, view["unseen"] if earlier is None else [], accept_unproven, do)
     complete = earlier is None and view["kind"] != NODES and not view["unseen"]
@@ -141,7 +143,7 @@ def _names(kvs: Result, planned: Result) -> list:
 def require_nobody(sessions: list, unseen: list, accept_unproven: str | None, do: str | None = None) -> None:
     """Raise Refusal if another client has a session, or if hosts are ``unseen`` and that was not accepted."""
     if sessions:
-        found = f"The store still has sessions of others: {words(sessions)}."
+        found = f"The store still has sessions of others: {describe_sessions(sessions)}."
         raise Refusal("kvs-session-open", found, do)
     if unseen and not accept_unproven:
         raise Refusal("proof-missing", " ".join(unseen))

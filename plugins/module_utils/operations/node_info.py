@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The module node_info: a look at a node, which changes nothing."""
+"""The module node_info: a probe of a node, which changes nothing."""
 
 from __future__ import annotations
 

@@ -10,7 +10,7 @@ import time
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..node.commands import environment as heritage
+from ..node.commands import environment as kept_environment
 from ..node.files.epoch import Run, obey, require_current
 from ..node.files.lock import node_lock
 from ..node.files.rewriting import SETTINGS
@@ -51,12 +51,12 @@ def node_online(module: AnsibleModule, result: dict) -> None:
         result.update(started=False, proof=None, proofs=[])
         if parameters["start"] and wants_start(node, parameters["state"]):
             _start(node, module, began, result, restarts)
-            heritage.take_off_disk(node)
+            kept_environment.take_off_disk(node)
         elif parameters["state"] == "timelock":
             result["elapsed_at_proof"] = time.monotonic() - began
             result["proofs"] = [prove_configured(node, restarts)]
         elif not wants_start(node, parameters["state"]):
-            heritage.take_off_disk(node)
+            kept_environment.take_off_disk(node)
     if restarts.pids:
         result["changed"] = True
         module.warn(f"{restarts.found} That has ended, since it began while the node was held. {PAUSE_IT}")

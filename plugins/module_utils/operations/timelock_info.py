@@ -13,12 +13,12 @@ from ..run.operation import Caller, Result, operation
 from ..timelock.cluster import (
     PROVED_FOR,
     await_moved,
-    look,
     open_timelock,
+    probe_cluster,
     proof_of,
     proved_for,
-    require_quiet,
-    wait_for_quiet,
+    require_idle,
+    wait_until_idle,
 )
 from ..timelock.namespace import require_namespace
 
@@ -65,15 +65,15 @@ def timelock_info(
     given, fresh = proved_for(options), fresh_timestamp and not caller.check_mode
     earlier = quiet_since if fresh else None
     if earlier:
-        wait_for_quiet(earlier, quiet_seconds)
+        wait_until_idle(earlier, quiet_seconds)
     # TimeLock's timeout starts here, after the wait.
     timelock, taken = open_timelock(options), stamp_now()
     if fresh and moved_since:
-        found = await_moved(lambda: look(open_timelock(options), namespace), moved_since, moved_seconds)
+        found = await_moved(lambda: probe_cluster(open_timelock(options), namespace), moved_since, moved_seconds)
     else:
-        found = {**look(timelock, namespace if fresh else None), "moved": None}
+        found = {**probe_cluster(timelock, namespace if fresh else None), "moved": None}
     if earlier:
-        require_quiet(earlier, found)
+        require_idle(earlier, found)
     proof = proof_of(timelock, namespace, given, found["fresh_timestamp"], taken)
     quiet_from = earlier["quiet_from"] if earlier else stamp_now()
     return {"changed": False, **found, "quiet_from": quiet_from, "timelock_proof": proof}

@@ -48,7 +48,7 @@ _MEND = "Fix what it says, on the host or in the inventory. Leave the node in it
 AGAIN = "Then run the playbook again."
 
 
-def do_for(result: Mapping, then: str = "") -> str:
+def advice_for(result: Mapping, then: str = "") -> str:
     """The advice for the ``result`` of a task that failed without a code, followed by ``then``."""
     said = str(result.get("msg", ""))
     if _NO_TERMINAL.search(f"{said} {result.get('module_stderr')} {result.get('module_stdout')}"):

@@ -23,7 +23,7 @@ NEW_LIST = "new list"
 REHEARSE = "rehearse"
 """A migration up to its point of no return, after which the service is put back."""
 MOVES = (MIGRATE, REVERSE, RENAME, NEW_LIST, REHEARSE)
-"""The ways that a service can go. Each has a playbook."""
+"""The procedures that a service can take. Each has a playbook."""
 
 WHOLE, ROLLING = "whole", "rolling"
 """The kinds of a rehearsal: all nodes together, or one at a time."""
@@ -58,7 +58,7 @@ _START_SECONDS = 120.0
 
 @dataclass(frozen=True)
 class Process:
-    """The process of a node, as the look at the node saw it. ``seen`` is False where nobody could look."""
+    """The process of a node, as its probe saw it. ``seen`` is False where nobody could look."""
 
     seen: bool
     running: bool
@@ -72,11 +72,13 @@ class Process:
     suspended: tuple
 
     @classmethod
-    def of(cls, look: Mapping) -> Process:
+    def of(cls, facts: Mapping) -> Process:
         """Build from ``process`` in a result of node_info, which may be empty."""
         lists = ("listening", "listening_own", "sockets", "connected", "connected_others", "suspended")
-        running, older, anywhere = (bool(look.get(key)) for key in ("running", "older_than_file", "listening_anywhere"))
-        return cls(bool(look), running, older, anywhere, *(tuple(look.get(key) or ()) for key in lists))
+        running, older, anywhere = (
+            bool(facts.get(key)) for key in ("running", "older_than_file", "listening_anywhere")
+        )
+        return cls(bool(facts), running, older, anywhere, *(tuple(facts.get(key) or ()) for key in lists))
 
 
 @dataclass(frozen=True)
@@ -84,31 +86,31 @@ class Node:
     """One node of a service.
 
     ``mode`` is the timestamp source in the current file, or HELD for a hold. ``own_mode`` is the source in the node's
-    own file, which for a held node is the kept one. Both are None if no configuration was read. ``look`` is the whole
+    own file, which for a held node is the kept one. Both are None if no configuration was read. ``facts`` is the whole
     result of client_config_info, or empty.
     """
 
     name: str
-    look: Mapping
+    facts: Mapping
     process: Process
     addresses: tuple = ()
 
     @classmethod
     def of(cls, node: Mapping) -> Node:
         """From a node as fleet_plan takes it."""
-        look = node["look"] or {}
-        process = Process.of((look.get("probe") or {}).get("process") or {})
-        return cls(node["name"], look, process, tuple(node.get("addresses") or ()))
+        facts = node["look"] or {}
+        process = Process.of((facts.get("probe") or {}).get("process") or {})
+        return cls(node["name"], facts, process, tuple(node.get("addresses") or ()))
 
     @property
     def config(self) -> Mapping:
         """Its configuration, empty where none was read."""
-        return self.look.get("config") or {}
+        return self.facts.get("config") or {}
 
     @property
     def probe(self) -> Mapping:
         """The findings on the node other than its configuration."""
-        return self.look.get("probe") or {}
+        return self.facts.get("probe") or {}
 
     @property
     def mode(self) -> str | None:
@@ -141,7 +143,7 @@ class Node:
     @property
     def serves(self) -> bool:
         """Whether the node is up, is not suspended, and listens on all its ports."""
-        closed = set(self.look.get("ports") or ()) - set(self.process.listening_own)
+        closed = set(self.facts.get("ports") or ()) - set(self.process.listening_own)
         return bool(self.up) and not closed and not self.process.suspended
 
     @property
@@ -239,10 +241,12 @@ class Record:
     def left_embedded(self) -> bool:
         """Whether the last run left the service with its embedded timestamps.
 
-        That run was a way back, or a migration that put the service back.
+        That run was a rollback, or a migration that put the service back.
         """
-        outcome, way = self.document.get("outcome"), self.document.get("direction", MIGRATE)
-        return not self.unfinished and (outcome == REVERSED or (way == MIGRATE and outcome not in (None, MIGRATED)))
+        outcome, procedure = self.document.get("outcome"), self.document.get("direction", MIGRATE)
+        return not self.unfinished and (
+            outcome == REVERSED or (procedure == MIGRATE and outcome not in (None, MIGRATED))
+        )
 
     @property
     def client_may_migrate(self) -> bool:
@@ -268,9 +272,9 @@ class Timelock:
     silent: tuple = ()
 
     @classmethod
-    def of(cls, look: Mapping) -> Timelock:
-        silent = tuple(look.get("silent", ()))
-        return cls(tuple(look["refusals"]), tuple(look["namespaces"]), look.get("fresh") or {}, silent)
+    def of(cls, facts: Mapping) -> Timelock:
+        silent = tuple(facts.get("silent", ()))
+        return cls(tuple(facts["refusals"]), tuple(facts["namespaces"]), facts.get("fresh") or {}, silent)
 
     def asked(self, namespace: str | None) -> Any:
         """The next timestamp of ``namespace``, or the Refusal of that request; None if none was requested."""
@@ -311,12 +315,12 @@ class Request:
 
     @property
     def timelock_is_lost(self) -> bool:
-        """Whether the way back is to do without TimeLock, which cannot be asked what it gave out."""
+        """Whether the rollback is to do without TimeLock, which cannot be asked what it gave out."""
         return self.direction == REVERSE and self.highest_issued is not None
 
     def unless_accepted(self, refusal: Refusal) -> Refusal | str:
         """The ``refusal``, or a note instead if the operator accepts missing proofs."""
-        return accepted(self.accept_unproven, refusal) if self.accept_unproven else refusal
+        return note_accepted(self.accept_unproven, refusal) if self.accept_unproven else refusal
 
 
 @dataclass(frozen=True)
@@ -448,10 +452,10 @@ class Service:
     def began_on_timelock(self) -> bool:
         """Whether the store looks as if its client never had an embedded timestamp service.
 
-        An unfinished way back or rename can have begun on such a store only if that was true.
+        An unfinished rollback or rename can have begun on such a store only if that was true.
         """
         elsewhere = self.record.began in (REVERSE, RENAME)
-        return (never_held(self.store) and (self.done or elsewhere)) or self.never_had_a_table
+        return (never_held_a_bound(self.store) and (self.done or elsewhere)) or self.never_had_a_table
 
     @cached_property
     def no_run_switched(self) -> bool:
@@ -520,7 +524,7 @@ class Service:
         return not any(node.running for node in self.nodes if node.mode != TIMELOCK)
 
 
-def never_held(store: Mapping) -> bool:
+def never_held_a_bound(store: Mapping) -> bool:
     """Whether ``store`` (a result of timestamp_info) looks as if its client began on TimeLock."""
     return store.get("code") == "bound-unreadable" and bool(store.get("empty_table"))
 
@@ -530,7 +534,7 @@ def config_of(node: Mapping) -> Mapping:
     return (node["look"] or {}).get("config") or {}
 
 
-def accepted(reason: str | None, refusal: Refusal) -> str:
+def note_accepted(reason: str | None, refusal: Refusal) -> str:
     """The note on a ``refusal`` that the operator has accepted for this ``reason``."""
     return f"{ACCEPTED} ({reason}): {refusal.found}"
 

@@ -11,7 +11,7 @@ from ..printable import printable
 from ..refusal import Refusal
 from .checks import fence, inventory, kept_plan
 from .checks.dependents import dependents, depends, unseen, words
-from .checks.shared_files import sharing
+from .checks.shared_files import shared_file_facts
 from .facts import MIGRATE, REFUSED, RENAME, Node, Request, Service, Timelock, config_of
 from .next_command import next_command
 from .outputs.status import note_lines
@@ -19,7 +19,7 @@ from .procedures import rehearsal
 from .procedures.rename import wrong_request
 from .procedures.rollback import without_timelock
 from .service import plan_service
-from .sessions.visibility import clients_of, other_clients, overlooked, unidentified
+from .sessions.visibility import clients_of, note_overlooked_clients, other_clients, unidentified_clients
 
 
 def alike(diffs: dict) -> list:
@@ -77,7 +77,7 @@ def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dic
         fence.shared(read, stores),
     )
     clients = clients_of(read, stores, kept)
-    shared = sharing(services)
+    shared = shared_file_facts(services)
     plans = {}
     for name in playing:
         members, store = services[name], stores.get(name) or {}
@@ -91,7 +91,7 @@ def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dic
         request = _request(members[0], settings, reasons, {
             "known_clients": tuple(settings["known_clients"] + store.get("known_clients", [])),
             "other_clients": other_clients(clients, name),
-            "unidentified": tuple(unidentified(clients, name)),
+            "unidentified": tuple(unidentified_clients(clients, name)),
             "namespaces": {other: own[0] for other, own in identified.items() if other != name},
         })  # fmt: skip
         said = Timelock(tuple(astray), tuple(timelock["namespaces"]), {}) if astray else Timelock.of(timelock)
@@ -102,7 +102,10 @@ def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dic
         plan = plan if kept is None else kept_plan.hold_to(kept, name, plan)
         if plan["todo"] == MIGRATE:
             left_out = [other for other in services if other not in playing]
-            notes = unseen(left_out, plan["version"]), overlooked(plan["view"], unidentified(clients, name))
+            notes = (
+                unseen(left_out, plan["version"]),
+                note_overlooked_clients(plan["view"], unidentified_clients(clients, name)),
+            )
             plan["notes"] += filter(None, notes)
         plans[name] = {**plan, "addresses": clients.get(name, {}).get("addresses", []), "number": len(plans)}
     reasons = [refusal.result()["msg"] for refusal in fleet]
@@ -118,7 +121,7 @@ def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dic
         "refused": bool(fleet) or len(refused) > len(left_out),
         "left_out": left_out,
         "table": [printable(line) for line in (*table(plans), *words(edges))],
-        "rehearsal_lines": [printable(line) for line in rehearsal.lines(plans)],
+        "rehearsal_lines": [printable(line) for line in rehearsal.rehearsal_lines(plans)],
         "diff_lines": diff_lines(plans),
         "depends": edges,
         "clients": clients,

@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 from ..bound import ACTIVE, LARGEST_BOUND
 from ..printable import limit_to
 from ..refusal import Refusal
-from .checks.manual_migration import repair_of
+from .checks.manual_migration import needed_repair
 from .checks.node_checks import DOWN
 from .facts import (
     EMBEDDED_MODES,
@@ -97,7 +97,7 @@ def _wanted(service: Service, is_only: bool) -> Call | None:
         return _rehearsal(service, record.get("rehearsal"))
     # --limit lets an unfinished run finish even if other services are refused.
     alone = f" {limit}" if record.unfinished and not is_only else ""
-    if repair_of(service) or (record.unfinished and record.get("repair")):
+    if needed_repair(service) or (record.unfinished and record.get("repair")):
         return Call(f"repair.yml{alone}", repair=True)
     if service.done:
         return _new_list(service) if any(node.is_down for node in service.nodes) else None

@@ -21,7 +21,7 @@ from ..timelock.servers import parse_servers
 from .facts import Node
 
 
-def first_question(params: dict) -> dict | None:
+def first_reach_request(params: dict) -> dict | None:
     """The option ``timelock`` of node_info for the ``params`` of client_config_info; None if nothing is to be tried."""
     if not params["reach"] or not params["timelock"] or params["reverse"] or params["rename_to"]:
         return None
@@ -37,19 +37,19 @@ def _question(params: dict, servers: list[str], ssl: dict[str, str]) -> dict | N
     return {"servers": servers, "ssl_json": json.dumps(ssl, sort_keys=True), "connect": not params["reach_unchecked"]}
 
 
-def reach_of(
-    params: dict, options: dict, look: dict, rendered: str | None, ask: Callable[[dict], dict | None]
+def reach_result(
+    params: dict, options: dict, facts: dict, rendered: str | None, ask: Callable[[dict], dict | None]
 ) -> dict | None:
     """The result ``reach`` of client_config_info.
 
-    ``look`` is the rest of that result; ``options`` and ``rendered`` as in NodeConfig.
+    ``facts`` is the rest of that result; ``options`` and ``rendered`` as in NodeConfig.
     ``ask`` puts another question to the node.
     """
-    answer, config = look["probe"].get("reach"), look["config"]
-    if answer is None or config is None or look["problems"]:
+    answer, config = facts["probe"].get("reach"), facts["config"]
+    if answer is None or config is None or facts["problems"]:
         return None
-    node = NodeConfig({**look["probe"], **look["content"]}, options)
-    is_corrected = bool(look["anew"] and look["anew"]["changed"])
+    node = NodeConfig({**facts["probe"], **facts["content"]}, options)
+    is_corrected = bool(facts["anew"] and facts["anew"]["changed"])
     keeps_settings = config["shared"]["mode"] == TIMELOCK and (params["new_list"] or not is_corrected)
     install = node.install if keeps_settings or rendered is None else rendered
     try:
@@ -59,8 +59,8 @@ def reach_of(
     if keeps_settings and own is not None:
         servers = (params if params["new_list"] else config)["timelock"]["servers"]
         question = _question(params, servers, own.ssl)
-        if question != first_question(params):
-            may_start = params["new_list"] or not Node.of({"name": "", "look": look}).up
+        if question != first_reach_request(params):
+            may_start = params["new_list"] or not Node.of({"name": "", "look": facts}).up
             answer = ask(question) if question and own.ssl and may_start else None
     if answer is None:
         return None

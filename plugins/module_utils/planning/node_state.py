@@ -48,13 +48,13 @@ class NodeState(NamedTuple):
             hold_undone=marked and not intact,
             on_timelock=node.own_mode == TIMELOCK and (marked or not node.process.older_than_file),
             up_for=node.up_for,
-            read_at=(node.look.get("taken") or {}).get("wall"),
+            read_at=(node.facts.get("taken") or {}).get("wall"),
             cause=cause.get("line"),
             evidence=cause.get("evidence"),
         )
 
     @property
-    def words(self) -> str:
+    def description(self) -> str:
         """The state in words that need no manual."""
         if self.state == UNKNOWN:
             return "could not be read"
@@ -76,20 +76,22 @@ def states_of(plan: ServicePlan) -> dict[str, NodeState]:
     return {node: NodeState(**plan.node_states.get(node, {})) for node in plan.nodes}
 
 
-def in_words(states: Mapping[str, NodeState]) -> str:
+def describe_nodes(states: Mapping[str, NodeState]) -> str:
     """The nodes, grouped by their state: ``orders-1: down; orders-2, orders-3: serving``."""
-    return "; ".join(f"{nodes}: {words}" for words, nodes in alike({node: one.words for node, one in states.items()}))
+    return "; ".join(
+        f"{nodes}: {text}" for text, nodes in group_by_text({node: one.description for node, one in states.items()})
+    )
 
 
-def alike(texts: Mapping[str, str]) -> list[tuple[str, str]]:
+def group_by_text(texts: Mapping[str, str]) -> list[tuple[str, str]]:
     """Each of the nodes' ``texts`` once, with the nodes that have it."""
     groups: dict[str, list[str]] = {}
     for node, text in texts.items():
         groups.setdefault(text, []).append(node)
-    return [(text, some_of(nodes)) for text, nodes in groups.items()]
+    return [(text, abbreviate_names(nodes)) for text, nodes in groups.items()]
 
 
-def some_of(names: Sequence[str]) -> str:
+def abbreviate_names(names: Sequence[str]) -> str:
     """The names, or the first of them if they would fill the screen."""
     more = f" and {len(names) - _NAMES} more" if len(names) > _NAMES else ""
     return ", ".join(names[:_NAMES]) + more

@@ -19,8 +19,8 @@ _AGO = (0, 15 * _MINUTE, _HOUR, 4 * _HOUR, _DAY, 3 * _DAY, 7 * _DAY, 14 * _DAY, 
 _MOST_STEPS = 1000
 
 
-def punch_look(store: Store, nodes: Iterable[Node], hours: int, ahead: Mapping[str, int] | None = None) -> dict:
-    """The punches in ``store`` up to now; see planning.wall_clock_checks. Writes nothing.
+def read_punches(store: Store, nodes: Iterable[Node], hours: int, ahead: Mapping[str, int] | None = None) -> dict:
+    """The punches in ``store`` up to now; see checks.wall_clock_checks. Writes nothing.
 
     ``ahead`` has the seconds by which the clock of each TimeLock server is ahead of this machine's. A few times in the
     last year are sampled, and the last ``hours`` once a minute, in at most a thousand steps.
@@ -33,19 +33,19 @@ def punch_look(store: Store, nodes: Iterable[Node], hours: int, ahead: Mapping[s
     step = max(_MINUTE, hours * _HOUR * len(clocks) // _MOST_STEPS)
     period = [clock - ago for clock in clocks for ago in (range(0, hours * _HOUR + 1, step) if hours else _AGO)]
     before = [now - ago for ago in _AGO if hours and ago > hours * _HOUR]
-    look: dict = {"now": now, "hours": hours, "nodes": {}, "punches": [], "servers": of_servers, "unread": None}
+    probe: dict = {"now": now, "hours": hours, "nodes": {}, "punches": [], "servers": of_servers, "unread": None}
     try:
         found = iter(store.punches([*of_nodes.values(), *period, *before]))
         # These are read last, so that none of the others was written later.
         latest = [row for clock in _distinct(used) for row in store.punch_rows(clock + _MINUTE)]
-        look["bound_written"] = store.bound_written()
+        probe["bound_written"] = store.bound_written()
     except Refusal as refusal:
-        return {**look, "unread": refusal.found}
-    look["nodes"] = {name: punch and asdict(punch) for name, punch in zip(of_nodes, found)}
+        return {**probe, "unread": refusal.found}
+    probe["nodes"] = {name: punch and asdict(punch) for name, punch in zip(of_nodes, found)}
     for key, times in (("punches", period), ("before", before)):
         seen = {punch.at: asdict(punch) for _time, punch in zip(times, found) if punch}
-        look[key] = [seen[at] for at in sorted(seen)]
-    return {**look, "of_servers": [asdict(row) for row in latest]}
+        probe[key] = [seen[at] for at in sorted(seen)]
+    return {**probe, "of_servers": [asdict(row) for row in latest]}
 
 
 def _distinct(clocks: Iterable[int]) -> list[int]:

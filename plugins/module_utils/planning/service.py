@@ -11,55 +11,58 @@ from typing import Callable, Iterable, NamedTuple
 from ..refusal import Refusal
 from .checks import first_start, node_checks, store_checks, timelock_checks, wall_clock_checks
 from .checks.configuration_checks import is_on_another_timelock, lists_of_servers
-from .checks.manual_migration import repair_of, repairing
-from .checks.timestamp_source_checks import drifted, rewritten_at_start
+from .checks.manual_migration import needed_repair, requested_repair
+from .checks.timestamp_source_checks import find_drift, note_rewritten_at_start
 from .facts import HELD, MIGRATE, MOVES, NEW, NEW_LIST, REFUSED, REHEARSE, RENAME, REVERSE, Course, Request, Service
 from .node_state import NodeState
-from .procedures import migrate, new_service, rehearsal, rename, server_list
-from .procedures import rollback as reverse
-from .sessions import others as other_sessions
-from .sessions import visibility as session_visibility
+from .procedures import migrate, new_service, rehearsal, rename, rollback as reverse, server_list
+from .sessions import others as other_sessions, visibility as session_visibility
 
 _UNSOUND = ("bound-", "store-reactivated", "config-mixed-active", "timelock-behind", "kvs-identity")
 """The prefixes of the codes that indicate a problem with the store."""
 
 
-class Way(NamedTuple):
+class Procedure(NamedTuple):
     """The course and the checks for one direction."""
 
     course: Callable[[Service], Course]
     checks: tuple
 
 
-def way_of(request: Request) -> Way:
+def procedure_for(request: Request) -> Procedure:
     """The way that a service with this ``request`` goes."""
     forward = rehearsal if request.rehearsal else migrate
     ways = {MIGRATE: forward, REVERSE: reverse, RENAME: rename, NEW_LIST: server_list}
     chosen = new_service if request.is_new else ways[request.direction]
-    return Way(chosen.course, chosen.CHECKS)
+    return Procedure(chosen.course, chosen.CHECKS)
 
 
 def plan_service(service: Service, inventory_refusals: Iterable[Refusal | str]) -> dict:
     """The plan, as a dictionary that holds no secret. ``inventory_refusals`` come from the inventory's checks."""
-    way = way_of(service.request)
-    course = way.course(service)
-    findings = [finding for check in way.checks for finding in check(service, course)]
+    procedure = procedure_for(service.request)
+    course = procedure.course(service)
+    findings = [finding for check in procedure.checks for finding in check(service, course)]
     by_inventory = list(inventory_refusals)
     sound = service.state is not None and not _unsound([*by_inventory, *findings])
-    refusals = _once([*by_inventory, *node_checks.not_ready(service, course, sound), *findings])
-    if service.request.repair and service.state is not None and not repair_of(service):
+    refusals = _once([*by_inventory, *node_checks.check_nodes_ready(service, course, sound), *findings])
+    if service.request.repair and service.state is not None and not needed_repair(service):
         refusals = []
     notes = [finding for finding in (*by_inventory, *findings) if isinstance(finding, str)]
-    notes += node_checks.not_yet_down(service) + timelock_checks.silent_servers(service)
-    notes += timelock_checks.short_list(service) + rewritten_at_start(service)
+    notes += node_checks.note_held_but_running(service) + timelock_checks.note_silent_servers(service)
+    notes += timelock_checks.note_short_list(service) + note_rewritten_at_start(service)
     todo = REFUSED if refusals else REHEARSE if course.todo == MIGRATE and service.request.rehearsal else course.todo
     if todo == NEW:
         notes.append(new_service.NOTE)
     if todo in MOVES:
         stopped = [node for node in service.nodes if node.name in course.stop]
-        notes += node_checks.stopped_along(stopped) + node_checks.unseen_tasks(stopped)
-        notes += node_checks.slips(stopped) + node_checks.not_carried(stopped)
-    return {**_seen(service), **_run(service, course, todo), **_of_the_way(service), **_said(service, refusals, notes)}
+        notes += node_checks.note_stopped_along(stopped) + node_checks.note_unchecked_includes(stopped)
+        notes += node_checks.note_inventory_slips(stopped) + node_checks.note_lost_settings(stopped)
+    return {
+        **_seen(service),
+        **_run(service, course, todo),
+        **_keys_of_procedure(service),
+        **_said(service, refusals, notes),
+    }
 
 
 def _unsound(findings: list) -> bool:
@@ -88,7 +91,7 @@ def _seen(service: Service) -> dict:
         "identity": store.get("identity"),
         "trust": store.get("trust"),
         "use_unseen": wall_clock_checks.why_unseen(service),
-        "timelock": timelock_checks.words(service),
+        "timelock": timelock_checks.describe_namespace(service),
         "fresh_timestamp": service.fresh_timestamp,
         "up": {node.name: node.up for node in service.nodes},
         "node_states": {node.name: NodeState.of(node)._asdict() for node in service.nodes},
@@ -103,12 +106,12 @@ def _seen(service: Service) -> dict:
             for node in service.nodes
             if node.mode == HELD and not node.running and node.probe["hold"].get("since")
         },
-        "proofs": session_visibility.seen_by(service),
+        "proofs": session_visibility.probes_that_see_nodes(service),
         "sessions_seen": session_visibility.sessions_seen(service),
         "sessions_recalled": session_visibility.are_recalled(service),
         "view": store.get("view"),
         "known_clients": session_visibility.known_clients(service),
-        "digests": {node.name: node.look.get("digest") for node in service.nodes},
+        "digests": {node.name: node.facts.get("digest") for node in service.nodes},
         "version": service.config.get("version"),
         "own_begun": service.record.client_may_migrate,
         "migrated": service.done or (service.request.is_new and service.all_on_timelock),
@@ -123,21 +126,21 @@ def _seen(service: Service) -> dict:
 def _run(service: Service, course: Course, todo: str) -> dict:
     """What a run would do."""
     on_record = service.record.get("fence")
-    moves, corrected = todo in MOVES, [node.name for node in first_start.corrected(service)]
+    moves, corrected = todo in MOVES, [node.name for node in first_start.corrected_nodes(service)]
     return {
         "todo": todo,
         "nodes_to_stop": list(course.stop),
         "turns": list(course.turns),
         "corrected": corrected,
         "rehearsal": service.request.rehearsal,
-        "in_the_way": other_sessions.in_the_way(service, course),
+        "in_the_way": other_sessions.blocking_sessions(service, course),
         "migration": service.request.migration,
-        "repair": repair_of(service),
-        "repairing": repairing(service),
+        "repair": needed_repair(service),
+        "repairing": requested_repair(service),
         # The recorded fence is written again if another run has finished the service since the first plan.
         "fence": _fence(service) if moves and service.request.direction == MIGRATE else on_record,
         "diffs": {
-            node.name: (node.look.get("anew" if node.name in corrected else "planned") or {}).get("diff", "")
+            node.name: (node.facts.get("anew" if node.name in corrected else "planned") or {}).get("diff", "")
             for node in service.nodes
             if moves or todo == NEW
         },
@@ -150,7 +153,7 @@ def _fence(service: Service) -> dict | None:
     return {"old": look["old"], "new": look["new"]} if look.get("new") else None
 
 
-def _of_the_way(service: Service) -> dict:
+def _keys_of_procedure(service: Service) -> dict:
     """The plan's keys that apply to only one way, and are unset on the others."""
     found: dict = {
         "namespace": service.namespace,
@@ -175,6 +178,8 @@ def _of_the_way(service: Service) -> dict:
 def _said(service: Service, refusals: list, notes: list) -> dict:
     return {
         "refusals": [refusal.result() for refusal in refusals],
-        "drifted": [refusal.result() for refusal in drifted(service) + wall_clock_checks.went_back(service)],
+        "drifted": [
+            refusal.result() for refusal in find_drift(service) + wall_clock_checks.find_timestamps_going_back(service)
+        ],
         "notes": notes,
     }

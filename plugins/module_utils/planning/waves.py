@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import os
 
-from .checks.shared_files import apart
+from .checks.shared_files import rounds_without_shared_files
 from .facts import MOVES
 
 NO_HOST = "all:!all"
@@ -42,7 +42,7 @@ def waves(services: dict, per_wave: list | int | str, side_by_side: int = 1, for
     if at_once > 1:
         sizes[-1] = len(moving)
     hosts = {name: plan["nodes"][:1] if at_once > 1 else plan["nodes"] for name, plan in moving.items()}
-    rounds = [[host for name in names for host in hosts[name]] for names in apart(moving, sizes)]
+    rounds = [[host for name in names for host in hosts[name]] for names in rounds_without_shared_files(moving, sizes)]
     order = [host for wave in rounds for host in wave] or [NO_HOST]
     sizes = [len(wave) for wave in rounds] or [1]
     return {"order": order, "sizes": sizes, "at_once": max(at_once, 1), "widest": own if at_once > 1 else max(sizes)}

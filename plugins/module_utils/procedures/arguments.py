@@ -36,7 +36,7 @@ OF_COORDINATOR = {
 """For each option of handover_step, the variable in which the role keeps it."""
 
 
-def registered(whose: str, settings: Mapping, nodes: Sequence[Mapping], others: Iterable[Mapping]) -> dict:
+def registered_options(whose: str, settings: Mapping, nodes: Sequence[Mapping], others: Iterable[Mapping]) -> dict:
     """The options of handover_step, as the role has registered them. ``others`` are the wave's other nodes."""
     coordinator, known, results = nodes[0], known_so_far(settings, nodes), node_results(settings, nodes)
     if ServicePlan.of(known["plan"]).in_the_way.get("sessions"):
@@ -68,7 +68,7 @@ def known_so_far(settings: Mapping, nodes: Sequence[Mapping]) -> dict:
     coordinator = nodes[0]
     planned, lock = _plan(settings, coordinator), coordinator.get("timelock_lock", {})
     plan = ServicePlan.of(planned)
-    looks = [node.get("atlasdb_look", {}) for node in nodes]
+    probes = [node.get("atlasdb_look", {}) for node in nodes]
     known = {
         **settings,
         "plan": planned,
@@ -76,9 +76,9 @@ def known_so_far(settings: Mapping, nodes: Sequence[Mapping]) -> dict:
         "left_namespace": plan.renamed_from or plan.namespace,
         "fenced": plan.todo in (MIGRATE, REHEARSE) and plan.rehearsal != ROLLING and bool(plan.fence),
         "first_nodes": _first_nodes(settings, plan),
-        "has_stop_hook": any(look.get("has_stop_hook") for look in looks),
-        "kvs": looks[0].get("kvs", {}),
-        "obeyed_epoch": max((look.get("probe", {}).get("epoch") or {}).get("epoch", 0) for look in looks),
+        "has_stop_hook": any(facts.get("has_stop_hook") for facts in probes),
+        "kvs": probes[0].get("kvs", {}),
+        "obeyed_epoch": max((facts.get("probe", {}).get("epoch") or {}).get("epoch", 0) for facts in probes),
         "epoch": lock.get("epoch", 0),
     }
     if "epoch" in lock:
@@ -108,7 +108,7 @@ def _first_nodes(settings: Mapping, plan: ServicePlan) -> Sequence[str]:
 
 
 def _session_rules(settings: Mapping, plan: ServicePlan, seen: Sequence[str]) -> dict:
-    """What a look at the store's sessions can prove, and how long to wait. ``seen`` are the nodes it showed before."""
+    """What a probe of the store's sessions can prove, and how long to wait. ``seen`` are the nodes it showed before."""
     # Nodes that an earlier run has started have sessions again, which stay.
     all_are_down = len(plan.nodes_to_stop) == len(plan.nodes)
     all_were_seen = set(plan.nodes_to_stop) <= set(seen)
@@ -139,7 +139,7 @@ def node_results(settings: Mapping, nodes: Sequence[Mapping]) -> dict:
     # The first nodes skip the task that starts the others, and Ansible registers that in place of their start.
     serving = coordinator.get("timelock_serving_first")
     of_all["started"] = [serving] * first + started[first:] if serving and not serving.get("failed") else started
-    of_all["sights"] = [_sight(node) for node in nodes]
+    of_all["sights"] = [_serving_state(node) for node in nodes]
     ages = [age(proof["taken"]) for stop in results["stopped"] for proof in stop.get("proofs", [])]
     return {
         **results,
@@ -158,8 +158,8 @@ def _failed_hook(variables: Mapping) -> dict:
     return Refusal("hook-failed", f"atlasdb_before_stop_tasks failed: {failure['msg'].rstrip('.')}.").result()
 
 
-def _sight(variables: Mapping) -> dict:
-    """Whether a node ``serves`` by its last look between two turns, and its ``state``; or why that look failed."""
+def _serving_state(variables: Mapping) -> dict:
+    """Whether a node ``serves`` by its last probe between two turns, and its ``state``; or why that probe failed."""
     seen = variables.get("atlasdb_seen", {})
     if "process" not in seen:
         return dict(seen)
@@ -181,19 +181,19 @@ def _results(nodes: Sequence[Mapping]) -> dict:
     return {what: [node.get(variable, {}) for node in nodes] for what, variable in _REGISTERED.items()}
 
 
-def store_host_looks(settings: Mapping, nodes: Sequence[Mapping], hostvars: Mapping) -> list[dict]:
+def store_host_probes(settings: Mapping, nodes: Sequence[Mapping], hostvars: Mapping) -> list[dict]:
     """What the ``nodes`` of a service have last seen on the hosts of its store."""
-    looks = [node.get("timelock_host_looks", {}) for node in nodes] if settings["view"]["kind"] == HOSTS else []
-    return host_looks(looks, hostvars)
+    probes = [node.get("timelock_host_looks", {}) for node in nodes] if settings["view"]["kind"] == HOSTS else []
+    return host_looks(probes, hostvars)
 
 
 def host_looks(results: Iterable[Mapping], hostvars: Mapping) -> list[dict]:
-    """The looks at hosts' sockets, from the registered results of tasks that loop over host names."""
+    """The probes of hosts' sockets, from the registered results of tasks that loop over host names."""
     items = [item for result in results for item in result.get("results") or []]
-    return [_host_look(item, hostvars[item["item"]]) for item in items]
+    return [_host_probe(item, hostvars[item["item"]]) for item in items]
 
 
-def _host_look(item: Mapping, variables: Mapping) -> dict:
+def _host_probe(item: Mapping, variables: Mapping) -> dict:
     host = item["item"]
     wrong = item.get("failed") or item.get("unreachable") or item.get("skipped")
     seen = {} if wrong else {key: item[key] for key in ("sockets", "listening", "addresses", "taken")}

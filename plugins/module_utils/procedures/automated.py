@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from ..bound import ACTIVE
 from ..operations.timestamp_info import timestamp_info
-from .checks.migration import may_migrate_itself, require_within_limit
+from .checks.migration import prove_may_migrate_itself, require_within_limit
 from .checks.start_proofs import Evidence
 from .coordinator import (
     Coordinator,
@@ -21,10 +21,7 @@ from .coordinator import (
 )
 from .given import Given
 from .migrate import prove_first_serves
-from .results import (
-    FirstStart,
-    MayMigrateItself,
-)
+from .results import FirstStart, MayMigrateItself
 
 
 def let_migrate(caller: Coordinator, given: Given) -> MayMigrateItself:
@@ -41,7 +38,7 @@ def let_migrate(caller: Coordinator, given: Given) -> MayMigrateItself:
     # The store is read again, since the sessions were checked at a later position than TS was read at.
     found.store = timestamp_info(caller, kvs=known.kvs)
     require_within_limit(given.plan, seconds_down(known), known.window_limit)
-    start = may_migrate_itself(given.plan, Evidence.of(known, found, fresh["timelock_proof"]), before)
+    start = prove_may_migrate_itself(given.plan, Evidence.of(known, found, fresh["timelock_proof"]), before)
     update_record(caller, known, changes={"own_migration": True})
     found.first_handover, found.accepted_unproven = start
     return found

@@ -10,14 +10,9 @@ from typing import Any
 
 from ..operations.kvs_login import kvs_login
 from .checks.migration import are_young
-from .coordinator import (
-    Coordinator,
-    prove_gone,
-)
+from .coordinator import Coordinator, prove_gone
 from .given import Given, Known
-from .results import (
-    NodeProofs,
-)
+from .results import NodeProofs
 
 
 def gone(caller: Coordinator, given: Given) -> NodeProofs:

@@ -9,10 +9,8 @@ from __future__ import annotations
 import time
 
 from ..planning.node_state import NodeState
-from ..planning.outputs.steadiness import not_all_up
-from .coordinator import (
-    Coordinator,
-)
+from ..planning.outputs.steadiness import check_all_serve
+from .coordinator import Coordinator
 from .given import Given
 
 
@@ -24,5 +22,5 @@ def watch(caller: Coordinator, given: Given) -> None:
 def steady(caller: Coordinator, given: Given) -> None:
     """Refuse unless every node serves still, and has not been restarted."""
     states = {node: NodeState(**sight.get("node", {})) for node, sight in zip(given.known.nodes, given.sights)}
-    if wrong := not_all_up(states, given.known.steady_seconds):
+    if wrong := check_all_serve(states, given.known.steady_seconds):
         raise wrong

@@ -132,9 +132,9 @@ class Given(NamedTuple):
     put_back: Sequence[Result]
     sights: Sequence[Result]
     host_looks: Sequence[Result]
-    # The results of earlier steps. The role registers each as timelock_NAME.
+    # The results of earlier steps. arguments.py has the variable in which the role registers each.
     lock: results.Lock | None
-    quiet: results.Idle | None
+    proved_idle: results.Idle | None
     bound: results.Bound
     forwarded: results.Forwarded
     invalidated: results.Invalidated
@@ -156,7 +156,7 @@ class Given(NamedTuple):
             failure=Failure.of(options.get("failure")),
             let_in=options.get("let_in") or {},
             lock=results.Lock.if_succeeded(options.get("lock")),
-            quiet=results.Idle.if_succeeded(options.get("quiet")),
+            proved_idle=results.Idle.if_succeeded(options.get("quiet")),
             bound=results.Bound.of(options.get("read")),
             forwarded=results.Forwarded.of(options.get("forwarded")),
             invalidated=results.Invalidated.of(options.get("invalidated")),
@@ -176,9 +176,9 @@ class Given(NamedTuple):
 
     @property
     def idle(self) -> results.Idle:
-        if self.quiet is None:
+        if self.proved_idle is None:
             raise ValueError("The namespace that the service leaves is not proved to be idle.")
-        return self.quiet
+        return self.proved_idle
 
 
 OF_NODES = ("staged", "stopped", "configured", "tried", "started", "put_back", "sights", "host_looks")

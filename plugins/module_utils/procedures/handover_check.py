@@ -44,7 +44,7 @@ def _bound(plan: ServicePlan, params: dict) -> dict:
 
 
 def _migrated_itself(plan: ServicePlan, params: dict) -> dict:
-    handover = migration.migrated_itself(plan, params["store"], params["expected"], _fresh(params))
+    handover = migration.prove_migrated_itself(plan, params["store"], params["expected"], _fresh(params))
     if params["log"] is not None:
         migration.require_logged(plan, params["log"], params["log_before"], int(handover["ts"]))
     return {"handover": handover}
@@ -82,9 +82,9 @@ _CHECKS = {
     "bound": _bound,
     "young": lambda _plan, params: {"young": migration.are_young(params["proofs"], params["max_proof_age"])},
     "handed_over": lambda plan, params: {
-        "handover": migration.handed_over(plan, params["store"], params["expected"], _fresh(params))
+        "handover": migration.prove_handover(plan, params["store"], params["expected"], _fresh(params))
     },
-    "may_migrate_itself": lambda plan, params: migration.may_migrate_itself(
+    "may_migrate_itself": lambda plan, params: migration.prove_may_migrate_itself(
         plan, _evidence(params), params["expected"]
     )._asdict(),
     "migrated_itself": _migrated_itself,

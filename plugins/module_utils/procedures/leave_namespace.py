@@ -12,17 +12,9 @@ from ..operations.timestamp_info import timestamp_info
 from ..run.operation import Result
 from ..timelock.cluster import clocks_ahead
 from .checks.migration import are_young
-from .coordinator import (
-    Coordinator,
-    ask_timelock,
-    lock_arguments,
-    prove_alone,
-    prove_gone,
-)
+from .coordinator import Coordinator, ask_timelock, lock_arguments, prove_alone, prove_gone
 from .given import Given, Known
-from .results import (
-    Idle,
-)
+from .results import Idle
 
 
 def quiet_stop(caller: Coordinator, given: Given) -> Idle:
@@ -33,7 +25,7 @@ def quiet_stop(caller: Coordinator, given: Given) -> Idle:
     """
     known = given.known
     gone = prove_gone(given)
-    began = given.quiet or _begin_idle_period(caller, known)
+    began = given.proved_idle or _begin_idle_period(caller, known)
     idle = Idle(written=began.written, proofs=gone + prove_alone(caller, given))
     # A busy client does not cost the whole period.
     idle.left = ask_old_namespace(caller, known, quiet_since=began.left, quiet_seconds=0)

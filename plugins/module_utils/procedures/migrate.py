@@ -22,15 +22,7 @@ from .coordinator import (
     update_record,
 )
 from .given import Given
-from .results import (
-    Bound,
-    FirstStart,
-    Forwarded,
-    HandedOver,
-    Invalidated,
-    ReadBack,
-    Released,
-)
+from .results import Bound, FirstStart, Forwarded, HandedOver, Invalidated, ReadBack, Released
 
 
 def read(caller: Coordinator, given: Given) -> Bound:
@@ -84,16 +76,16 @@ def invalidate(caller: Coordinator, given: Given) -> Invalidated:
 def read_back(caller: Coordinator, given: Given) -> HandedOver:
     """Read back the store and TimeLock. A node needs the resulting ``handover`` to start on TimeLock."""
     found = caller.begin(HandedOver())
-    found.handover = prove_handed_over(caller, given, found)
+    found.handover = read_back_both(caller, given, found)
     return found
 
 
-def prove_handed_over(caller: Coordinator, given: Given, found: ReadBack) -> Result:
+def read_back_both(caller: Coordinator, given: Given, found: ReadBack) -> Result:
     """The handover, provided that the store is invalidated, TimeLock is above it, and no other client has a session."""
     found.store = timestamp_info(caller, kvs=given.known.kvs)
     fresh = ask_timelock(caller, given.known)
     found.fresh_timestamp, found.leader = fresh["fresh_timestamp"], fresh["leader"]
-    handover = checks.handed_over(given.plan, found.store, given.bound.store, fresh["fresh_timestamp"])
+    handover = checks.prove_handover(given.plan, found.store, given.bound.store, fresh["fresh_timestamp"])
     found.proofs = prove_alone(caller, given)
     return handover
 

@@ -14,17 +14,9 @@ from ..run.operation import Result
 from ..stores.clients.sessions import HOSTS
 from .checks.migration import proofs_of_nodes, require_planned, require_timelock_above
 from .checks.rollback import require_same_procedure
-from .coordinator import (
-    Coordinator,
-    ask_timelock,
-    update_record,
-)
+from .coordinator import Coordinator, ask_timelock, update_record
 from .given import Given, Known, Part
-from .results import (
-    Intent,
-    Lock,
-    Staged,
-)
+from .results import Intent, Lock, Staged
 from .rolling import prepare_list
 
 

@@ -14,17 +14,10 @@ from ..planning.facts import REHEARSED, ROLLING
 from ..refusal import Refusal
 from ..run.operation import Result
 from .checks.migration import proofs_of_nodes
-from .coordinator import (
-    Coordinator,
-    seconds_down,
-    update_record,
-)
+from .coordinator import Coordinator, seconds_down, update_record
 from .failure.decision import PUT_BACK, decide_by_store
 from .given import Given
-from .results import (
-    Decision,
-    Released,
-)
+from .results import Decision, Released
 from .rolling import require_all_back
 
 

@@ -8,18 +8,11 @@ from __future__ import annotations
 
 from ..operations.timestamp_info import timestamp_info
 from .checks.start_proofs import Evidence, rename_at, renamed
-from .coordinator import (
-    Coordinator,
-    prove_gone,
-    update_record,
-)
+from .coordinator import Coordinator, prove_gone, update_record
 from .given import Given
 from .leave_namespace import ask_old_namespace, highest_issued, take_last_timestamp
-from .migrate import prove_handed_over
-from .results import (
-    Bound,
-    HandedOver,
-)
+from .migrate import read_back_both
+from .results import Bound, HandedOver
 
 
 def rename_read(caller: Coordinator, given: Given) -> Bound:
@@ -39,7 +32,7 @@ def rename_read_back(caller: Coordinator, given: Given) -> HandedOver:
     and that the old one has issued no timestamp meanwhile.
     """
     known, found = given.known, caller.begin(HandedOver())
-    prove_handed_over(caller, given, found)
+    read_back_both(caller, given, found)
     found.proofs += prove_gone(given)
     later = ask_old_namespace(caller, known)
     # The store is read again, since the sessions were checked at a later position than the previous read.

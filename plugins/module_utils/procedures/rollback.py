@@ -11,20 +11,10 @@ from ..operations.timestamp_restore import timestamp_restore
 from ..run.operation import Result
 from .checks import rollback as checks
 from .checks.migration import are_young, proofs_of_nodes
-from .coordinator import (
-    Coordinator,
-    await_store,
-    update_record,
-)
+from .coordinator import Coordinator, await_store, update_record
 from .given import Given
 from .leave_namespace import ask_old_namespace, highest_issued, take_last_timestamp
-from .results import (
-    NodeProofs,
-    Opened,
-    Raised,
-    Released,
-    Restored,
-)
+from .results import NodeProofs, Opened, Raised, Released, Restored
 
 
 def reverse_restore(caller: Coordinator, given: Given) -> Restored:

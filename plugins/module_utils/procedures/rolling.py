@@ -14,17 +14,9 @@ from ..refusal import Refusal
 from ..run.operation import Result
 from ..timelock.servers import in_order
 from .checks.migration import proofs_of_nodes, require_one_cluster, require_timelock_above
-from .coordinator import (
-    Coordinator,
-    ask_timelock,
-    update_record,
-)
+from .coordinator import Coordinator, ask_timelock, update_record
 from .given import Given
-from .results import (
-    Intent,
-    Released,
-    Turn,
-)
+from .results import Intent, Released, Turn
 
 _AGAIN = "No other node was stopped. Run {} again, which begins with the nodes that do not serve."
 
@@ -46,7 +38,7 @@ def prepare_list(caller: Coordinator, given: Given, intent: Intent) -> None:
 def turn(caller: Coordinator, given: Given) -> Turn:
     """Give the next ``turn``, if the nodes before it are back. No node that serves stops beside one that does not."""
     turns = given.plan.turns
-    sights = _sights_after(caller, given, turns[: given.turn])
+    sights = _states_after(caller, given, turns[: given.turn])
     if any(sights[node]["serves"] for node in turns[given.turn]):
         _require_serving(given, sights)
     return Turn(turn=given.turn)
@@ -54,7 +46,7 @@ def turn(caller: Coordinator, given: Given) -> Turn:
 
 def require_all_back(caller: Coordinator, given: Given) -> None:
     """Refuse unless every node has had its turn, and all serve now."""
-    _require_serving(given, _sights_after(caller, given, given.plan.turns))
+    _require_serving(given, _states_after(caller, given, given.plan.turns))
 
 
 def list_report(caller: Coordinator, given: Given) -> Released:
@@ -64,7 +56,7 @@ def list_report(caller: Coordinator, given: Given) -> Released:
     return Released.of(update_record(caller, given.known, "released", changes=end))
 
 
-def _sights_after(caller: Coordinator, given: Given, turns: Sequence[Sequence[str]]) -> Mapping[str, Result]:
+def _states_after(caller: Coordinator, given: Given, turns: Sequence[Sequence[str]]) -> Mapping[str, Result]:
     """Whether each node serves. Refuses with the first thing that went wrong in one of ``turns``."""
     nodes = given.known.nodes
     after_stop = [given.started] if given.known.direction == NEW_LIST else [given.tried, given.put_back]

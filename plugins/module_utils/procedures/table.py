@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps of a handover: their titles, what the coordinator does in each, and their order on each way.
+"""The steps of a handover: their titles, what the coordinator does in each, and their order in each procedure.
 
 The report, the progress output and handover_step use this table. A unit holds the role's task files to it.
 """
@@ -117,22 +117,28 @@ STOPS = ("stop", "quiet_stop")
 STARTS = (*FIRST_STARTS, "reverse_start_first", "start_as_before")
 """The steps that end an outage."""
 
-TURN_BACK = "turn back"
-"""The way back that a migration takes by itself, if its first node does not come to serve."""
+AUTOMATIC_ROLLBACK = "turn back"
+"""The rollback that a migration takes by itself, if its first node does not come to serve."""
 
 RENAME_BACK = "rename back"
 """The rename to the old namespace that a rename takes by itself, if its first node does not come to serve."""
 
-BACK = ("reverse_configure", "reverse_restore", "reverse_start_first", "reverse_start_others", "reverse_report")
+ROLLBACK_STEPS = (
+    "reverse_configure",
+    "reverse_restore",
+    "reverse_start_first",
+    "reverse_start_others",
+    "reverse_report",
+)
 
-WAYS = {
+PROCEDURES = {
     MIGRATE: (
         "prepare", "stop", "read", "fast_forward", "invalidate", PUT_BACK, "read_back", "restart_first",
         "restart_others", "report",
     ),
     AUTOMATED: ("prepare", "stop", "read", "fast_forward", PUT_BACK, "own_migration", "restart_others", "report"),
-    REVERSE: ("prepare", "quiet_stop", PUT_BACK, *BACK),
-    TURN_BACK: ("give_up", "prepare_back", "quiet_stop", *BACK),
+    REVERSE: ("prepare", "quiet_stop", PUT_BACK, *ROLLBACK_STEPS),
+    AUTOMATIC_ROLLBACK: ("give_up", "prepare_back", "quiet_stop", *ROLLBACK_STEPS),
     RENAME: (
         "prepare", "quiet_stop", "rename_read", "fast_forward", "rename_read_back", PUT_BACK, "restart_first",
         "restart_others", "rename_report",
@@ -145,27 +151,29 @@ WAYS = {
     REHEARSE: ("prepare", "stop", "read", "try_hold", "start_as_before", "rehearsal_report"),
     ROLLING: ("prepare", "node_by_node", "rehearsal_report"),
 }  # fmt: skip
-"""The steps of each way. A service that has failed is put back at the end, and where a way has PUT_BACK."""
+"""The steps of each procedure. A service that has failed is put back at the end, and where a procedure has PUT_BACK."""
 
 
-def steps_of(way: str) -> list:
-    """The steps of ``way``, without PUT_BACK."""
-    return [step for step in WAYS[way] if step != PUT_BACK]
+def steps_of(procedure: str) -> list:
+    """The steps of ``procedure``, without PUT_BACK."""
+    return [step for step in PROCEDURES[procedure] if step != PUT_BACK]
 
 
-def service_ways(services: Mapping[str, Mapping], repair: bool) -> dict[str, str]:
-    """The way of each service that its plan moves. A ``repair`` is never left to the client."""
-    return {name: _way_to_take(plan, repair) for name, plan in service_plans(services).items() if plan.todo in MOVES}
+def procedures_by_service(services: Mapping[str, Mapping], repair: bool) -> dict[str, str]:
+    """The procedure of each service that its plan moves. A ``repair`` is never left to the client."""
+    return {
+        name: _procedure_to_take(plan, repair) for name, plan in service_plans(services).items() if plan.todo in MOVES
+    }
 
 
-def _way_to_take(plan: ServicePlan, repair: bool) -> str:
+def _procedure_to_take(plan: ServicePlan, repair: bool) -> str:
     if plan.rehearsal == ROLLING:
         return ROLLING
     return AUTOMATED if plan.todo == MIGRATE and plan.migration == AUTOMATED and not repair else plan.todo
 
 
-def way_of(todo: str, reached: list) -> str:
-    """The way that a service took, from its plan's ``todo`` and the steps that it ``reached``."""
+def procedure_taken(todo: str, reached: list) -> str:
+    """The procedure that a service took, from its plan's ``todo`` and the steps that it ``reached``."""
     if todo == REHEARSE and "node_by_node" in reached:
         return ROLLING
     if todo in (REVERSE, RENAME, NEW_LIST, REHEARSE):
@@ -173,7 +181,7 @@ def way_of(todo: str, reached: list) -> str:
     return AUTOMATED if "own_migration" in reached else MIGRATE
 
 
-def called_as(direction: str, rehearsing: bool, repair: bool) -> str:
+def playbook_of_run(direction: str, rehearsing: bool, repair: bool) -> str:
     """The playbook that a run was called by, which is the one to call again."""
     of_migration = "rehearse.yml" if rehearsing else "repair.yml" if repair else "migrate.yml"
     return {REVERSE: "reverse.yml", RENAME: "rename_namespace.yml", NEW_LIST: "server_list.yml"}.get(
@@ -181,9 +189,9 @@ def called_as(direction: str, rehearsing: bool, repair: bool) -> str:
     )
 
 
-def title(step: str, way: str = MIGRATE) -> str:
-    """The title of a step, with its number on that way."""
-    steps = steps_of(way)
+def title(step: str, procedure: str = MIGRATE) -> str:
+    """The title of a step, with its number in that procedure."""
+    steps = steps_of(procedure)
     if step not in steps:
         return SHORT.get(step, step)
     return f"{steps.index(step) + 1}/{len(steps)} {STEPS[step].title}"
@@ -195,12 +203,12 @@ _OF_THE_COORDINATOR = (
 )  # fmt: skip
 
 
-_FILES = {NEW_LIST: "new_list", TURN_BACK: "rollback/automatic", RENAME_BACK: "rollback/rename_back"}
+_FILES = {NEW_LIST: "new_list", AUTOMATIC_ROLLBACK: "rollback/automatic", RENAME_BACK: "rollback/rename_back"}
 
 
-def for_role(way: str) -> dict:
-    """The task file of ``way`` as the one of its ``files``, its steps ``by_all`` nodes, and their ``titles``."""
-    steps = steps_of(way)
+def steps_for_role(procedure: str) -> dict:
+    """The task file of ``procedure`` as the one of its ``files``, its steps ``by_all`` nodes, and their ``titles``."""
+    steps = steps_of(procedure)
     titles = {step: f"({number}/{len(steps)}) {STEPS[step].title}" for number, step in enumerate(steps, 1)}
     by_all = [step for step in steps if step not in _OF_THE_COORDINATOR]
-    return {"files": [_FILES.get(way, way)], "by_all": by_all, "titles": titles}
+    return {"files": [_FILES.get(procedure, procedure)], "by_all": by_all, "titles": titles}

@@ -30,7 +30,7 @@ def is_over(lines: list) -> bool:
     return (bool(holders) and all(map(holder_gone, holders))) or silent > YOUNG_SECONDS
 
 
-def told_by(lines: list, terminal: Terminal | None = None) -> dict | None:
+def report_input_from_journal(lines: list, terminal: Terminal | None = None) -> dict | None:
     """The run's ``plan``, ``verdict`` and settings for ``handover_report``, when it ``ended``, and its user in ``of``.
 
     The result covers the services that the run had begun. It is None if the ``lines`` have no plan, because the run
@@ -43,13 +43,13 @@ def told_by(lines: list, terminal: Terminal | None = None) -> dict | None:
     services = {name: service for line in planned for name, service in line["plan"]["services"].items()}
     plan = {**last["plan"], "run_id": last["run"], "services": services}
     down = left_down(lines)
-    voices = {name: _voice(lines, service, down.get(name)) for name, service in services.items()}
+    voices = {name: _recorded(lines, service, down.get(name)) for name, service in services.items()}
     settings = {key: last[key] for key in _SETTINGS}
     ended_at = {"ended": lines[-1]["time"], "of": last["by"]}
     return {"plan": plan, "verdict": verdict(plan, voices, {}, False, None, terminal), **settings, **ended_at}
 
 
-def _voice(lines: list, service: dict, down: dict | None) -> dict:
+def _recorded(lines: list, service: dict, down: dict | None) -> dict:
     """What the service's coordinator would have said at the end."""
     own = [line for line in lines if line["service"] == service["service"]]
     if ended(own, service).get("outcome", FAILED) != FAILED:

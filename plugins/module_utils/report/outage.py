@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import NamedTuple
 
-from ..procedures.table import PUT_BACK, STARTS, STOPS, steps_of, way_of
+from ..procedures.table import PUT_BACK, STARTS, STOPS, procedure_taken, steps_of
 from ..proofs import SERVING
 from ..run import journal
 from . import folder
@@ -29,7 +29,7 @@ class Part(NamedTuple):
 
     @property
     def steps(self) -> list[str]:
-        return steps_of(way_of(self.plan["todo"], [line["step"] for line in self.lines]))
+        return steps_of(procedure_taken(self.plan["todo"], [line["step"] for line in self.lines]))
 
     @property
     def finds_nodes_down(self) -> bool:
@@ -69,7 +69,7 @@ class Outage:
                 self.down.discard(line["node"])
                 self.gone.discard(line["node"])
             if line in serves and self.since:
-                self.seconds = round((self.seconds or 0) + between(self.since, line["time"]), 3)
+                self.seconds = round((self.seconds or 0) + seconds_between(self.since, line["time"]), 3)
                 self.since = None
 
     def _stop(self, line: dict) -> None:
@@ -134,7 +134,7 @@ def part_in(lines: list, service: str) -> Part | None:
 def began_earlier(effects: list) -> bool:
     """Whether the service's outage began before this run, because a node was already held and stopped.
 
-    A run may look at a node more than once, so only the first look counts.
+    A run may look at a node more than once, so only the first probe counts.
     """
     ends = [one for one in effects if one["came"] != journal.BEGUN and one["step"] in STOPS]
     stops = [one for one in ends if one.get("effect") == _STOP]
@@ -146,6 +146,6 @@ def proofs_of(line: dict) -> list[str]:
     return [proof["kind"] for proof in line.get("proofs") or []]
 
 
-def between(began: str, ended: str) -> float:
+def seconds_between(began: str, ended: str) -> float:
     """The seconds from one time of the journal to another."""
     return round((datetime.fromisoformat(ended) - datetime.fromisoformat(began)).total_seconds(), 3)

@@ -14,7 +14,7 @@ from ..planning.outputs.verdict import FAILED, LISTED, MIGRATED, RENAMED
 from ..procedures.table import PUT_BACK
 from ..proofs import SERVING
 from ..run import journal
-from .outage import DONE, Part, began_earlier, between, earlier_parts, outage_of, part_in, proofs_of
+from .outage import DONE, Part, began_earlier, earlier_parts, outage_of, part_in, proofs_of, seconds_between
 
 _OUTCOMES = {
     "report": MIGRATED, "reverse_report": REVERSED, "rename_report": RENAMED, "list_report": LISTED,
@@ -60,7 +60,7 @@ def ended(lines: list, plan: dict, earlier: Sequence[Part] = ()) -> dict:
     elif outage and outage.began:
         told["outage_seconds"] = outage.seconds
         started = _at(own, first, "node_online", DONE) + _at(own, others, "node_online", DONE)
-        told["window_seconds"] = between(outage.began, started[-1]) if well and started else None
+        told["window_seconds"] = seconds_between(outage.began, started[-1]) if well and started else None
     return {key: value for key, value in told.items() if value is not None}
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from ..planning.checks.reach_checks import NOT_CHECKED
 from ..planning.outputs.verdict import DONE, FAILED, MIGRATED
-from ..procedures.table import steps_of, title, way_of
+from ..procedures.table import procedure_taken, steps_of, title
 from ..stores.clients.sessions import HOSTS, NODES
 from ..stores.opening import NONE, OFF, UNNAMED
 
@@ -98,6 +98,6 @@ def _of_timelock(servers: list, settings: dict) -> list:
 
 def _not_reached(todo: str, end: dict) -> list:
     reached = [step["step"] for step in end["steps"]]
-    way = way_of(todo, reached)
+    way = procedure_taken(todo, reached)
     missing = [title(step, way) for step in steps_of(way) if step not in reached]
     return [f"What belongs to steps that were not reached: {', '.join(missing)}."] if end["failure"] and missing else []

@@ -20,7 +20,7 @@ from collections.abc import Iterator
 from datetime import datetime, timezone
 
 from .. import sizes
-from ..stores.session_names import words
+from ..stores.session_names import describe_sessions
 from .holder import user_name
 
 EFFECTS = {
@@ -90,7 +90,7 @@ def look_entry(look: str, who: dict, result: dict, seconds: float) -> dict:
     came = SEEN if _end(result) in (CHANGED, UNCHANGED) else _end(result)
     told = {key: seen[key] for key in _TOLD_OF_A_LOOK if seen.get(key) is not None}
     if result.get("sessions"):
-        told["sessions"] = words(result["sessions"])
+        told["sessions"] = describe_sessions(result["sessions"])
     return {**_line(who), "look": look, "took": round(seconds, 3), "came": came, **told, **_proofs(result)}
 
 

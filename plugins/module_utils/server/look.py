@@ -11,8 +11,7 @@ import re
 import socket
 
 from ..node.commands.program import ask
-from . import lock
-from . import record as kept
+from . import lock, record as kept
 from .admin_port import admin_port
 
 ABSENT, EMPTY, PRESENT = "absent", "empty", "present"

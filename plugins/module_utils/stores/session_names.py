@@ -23,7 +23,7 @@ def is_named(session: Mapping, entries: Sequence[Mapping]) -> bool:
     return any({"user": session["user"], "application": name} in entries for name in names)
 
 
-def words(sessions: list) -> str:
+def describe_sessions(sessions: list) -> str:
     """The sessions as text, grouped and counted, with a client port that identifies the process on its machine."""
     names = [
         f"of {one['user']} ({one['application'] or 'no name'}) from {one['address'] or 'an unknown address'}"

@@ -16,7 +16,7 @@ from functools import partial
 
 from ..bound import LARGEST_BOUND
 from ..refusal import Refusal
-from ..route import explained
+from ..route import with_route_obstacle
 from . import transport
 from .namespace import require_namespace
 from .remedies import SLOW, code_of, is_late, remedy_of
@@ -332,7 +332,7 @@ class TimeLock:
         found = f"No quorum of {self.quorum} of {len(self.servers)} servers answers: {_words(answers)}."
         silent = [answer.server for answer in answers if answer.kind == transport.SILENT]
         refusal = Refusal(code_of(answers), found, remedy_of(answers, self.quorum))
-        return explained(refusal, [(server.host, server.port) for server in silent])
+        return with_route_obstacle(refusal, [(server.host, server.port) for server in silent])
 
     def _no_answer(self, namespace: str, answers: list[transport.Answer]) -> Refusal:
         """The refusal that says why no server served ``namespace`` in time. Its diagnosis creates nothing."""

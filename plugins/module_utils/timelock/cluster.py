@@ -4,7 +4,7 @@
 
 """Queries a TimeLock cluster for its leader and for a namespace's timestamp and use, and fast-forwards a namespace.
 
-A look is a result of timelock_info with a fresh timestamp.
+A probe is a result of timelock_info with a fresh timestamp.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ def open_timelock(params: dict) -> TimeLock:
 _STRICT = ("timelock-tls", "timelock-not-timelock")
 
 
-def look(timelock: TimeLock, fresh_of: str | None = None) -> dict:
+def probe_cluster(timelock: TimeLock, fresh_of: str | None = None) -> dict:
     """The cluster's state. With ``fresh_of``, this creates that namespace and consumes its next timestamp.
 
     Returns ``nodes`` (see TimeLock.nodes; each with ``leader_seen`` too, the URL of the leader that it sees, None
@@ -73,7 +73,7 @@ def look(timelock: TimeLock, fresh_of: str | None = None) -> dict:
 
 
 def clocks_ahead(seen: dict) -> dict[str, int]:
-    """By its URL, the seconds that each server of the look ``seen`` is ahead of this machine, if it told its clock."""
+    """By its URL, the seconds that each server of the probe ``seen`` is ahead of this machine, if it told its clock."""
     return {node["url"]: node["clock_ahead"] for node in seen["nodes"] if node["clock_ahead"] is not None}
 
 
@@ -85,14 +85,14 @@ def bring_above(timelock: TimeLock, namespace: str, timestamp: int, check_mode: 
     mode, where none of these is known and ``changed`` means "might change".
 
     Raises Refusal: ``bound-out-of-range``; ``timelock-behind`` where a fresh timestamp read back is not above
-    ``timestamp``; ``timelock-went-backwards``; and as TimeLock and ``look`` do.
+    ``timestamp``; ``timelock-went-backwards``; and as TimeLock and ``probe_cluster`` do.
     """
     require_namespace(namespace)
     problem = out_of_range(timestamp)
     if problem:
         raise Refusal("bound-out-of-range", problem)
     if check_mode:
-        leader = look(timelock)["leader"]
+        leader = probe_cluster(timelock)["leader"]
         return _result(True, None, None, leader, None, asked=False)
     leader = timelock.ping(namespace)["leader"]
     before = timelock.fresh_timestamp(namespace)
@@ -128,17 +128,17 @@ _FIRST_PAUSE = 0.03
 _LONGEST_PAUSE = 1.0
 
 
-def await_moved(look: Callable[[], dict], earlier: dict, seconds: float) -> dict:
-    """Call ``look`` for up to ``seconds``, until another client has taken a timestamp since the look ``earlier``.
+def await_moved(probe: Callable[[], dict], earlier: dict, seconds: float) -> dict:
+    """Call ``probe`` for up to ``seconds``, until another client has taken a timestamp since the probe ``earlier``.
 
-    Returns the last look, with ``moved`` saying whether that happened. Counting restarts when the leader changes,
+    Returns the last probe, with ``moved`` saying whether that happened. Counting restarts when the leader changes,
     because a new leader skips up to 1,000,000 timestamps. A request of ours whose answer was lost may have taken a
-    timestamp too. Raises Refusal as ``look`` does.
+    timestamp too. Raises Refusal as ``probe`` does.
     """
     deadline, pause = time.monotonic() + seconds, _FIRST_PAUSE
     first, own = earlier, 0
     while True:
-        found = look()
+        found = probe()
         own += found["requests"]
         if found["leader"] != first["leader"]:
             first, own = found, 0
@@ -149,8 +149,8 @@ def await_moved(look: Callable[[], dict], earlier: dict, seconds: float) -> dict
         pause = min(2 * pause, _LONGEST_PAUSE)
 
 
-def wait_for_quiet(earlier: dict, seconds: float) -> None:
-    """Sleep until ``seconds`` after the start of the quiet period in the look ``earlier``.
+def wait_until_idle(earlier: dict, seconds: float) -> None:
+    """Sleep until ``seconds`` after the start of the idle period in the probe ``earlier``.
 
     Raises Refusal ``timelock-not-quiet`` if the elapsed time is unknown.
     """
@@ -161,8 +161,8 @@ def wait_for_quiet(earlier: dict, seconds: float) -> None:
     time.sleep(max(0.0, seconds - passed))
 
 
-def require_quiet(earlier: dict, later: dict) -> None:
-    """Raise Refusal ``timelock-not-quiet`` if the leader changed or anybody took a timestamp between the two looks.
+def require_idle(earlier: dict, later: dict) -> None:
+    """Raise Refusal ``timelock-not-quiet`` if the leader changed or anybody took a timestamp between the two probes.
 
     A new leader skips up to 1,000,000 timestamps, which would hide those that others took.
     """

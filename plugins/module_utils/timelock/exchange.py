@@ -20,7 +20,7 @@ from http.client import HTTPException
 from typing import Any
 
 from ..refusal import Refusal
-from ..route import taken
+from ..route import current_route
 from .servers import Server
 
 try:
@@ -98,12 +98,12 @@ def exchange(
 
 
 def _connect(server: Server, context: ssl.SSLContext | None, seconds: float) -> socket.socket:
-    """A connection by the way that is taken. The certificate is checked against the server's own name on any way.
+    """A connection by the route that is taken. The certificate is checked against the server's own name on any route.
 
     ``requests`` would add its own CAs to ``context``, and change it while other threads use it.
     """
     try:
-        connected = socket.create_connection(taken().end_of(server.host, server.port), seconds)
+        connected = socket.create_connection(current_route().end_of(server.host, server.port), seconds)
     except socket.timeout:
         if seconds < _CONNECT_SECONDS:
             raise

@@ -13,13 +13,13 @@ from ansible.errors import AnsibleConnectionFailure, AnsibleError
 
 from ...module_utils.printable import printable
 from ...module_utils.refusal import Refusal
-from ...module_utils.route import taking
+from ...module_utils.route import using_route
 from ...module_utils.run.operation import Call, Caller, Result, attempt
 from ..supported_core import require_supported_core
 from .journalled import TaskJournal
 from .node_action import COLLECTION
 from .reconnecting import Reconnecting
-from .ssh_route import SshWay
+from .ssh_route import SshRoute
 from .task_caller import TaskCaller
 
 require_supported_core()
@@ -77,12 +77,12 @@ class OperationAction(Reconnecting):
             return Refusal("inventory-vars-invalid", found, "Name a host that is reached by ssh.").result()
         with ExitStack() as stack:
             try:
-                way = stack.enter_context(SshWay(self._connection, host))
+                route = stack.enter_context(SshRoute(self._connection, host))
             except AnsibleError as error:
                 found = f"The run cannot connect through the host {host}: {printable(str(error)).rstrip('.')}."
                 do = "Make that host reachable (timelock_via names it), then run again."
                 return Refusal("node-lost", found, do).result()
-            with taking(way):
+            with using_route(route):
                 return call.run(bool(self._task.check_mode))
 
     def _on_the_delegate(self, task_vars: dict, call: Call) -> dict:

@@ -28,7 +28,7 @@ from ansible.errors import AnsibleError
 from ansible.utils.path import makedirs_safe, unfrackpath
 
 from ...module_utils.addresses import joined, spelled
-from ...module_utils.route import Way
+from ...module_utils.route import Route
 from ..output.command_line import command_on
 
 KEPT_SECONDS = 60
@@ -45,7 +45,7 @@ _NAME = re.compile(r"[\w.:-]+", re.ASCII)
 """A host name without shell metacharacters."""
 
 
-class SshWay(Way):
+class SshRoute(Route):
     """Connects through the host ``name``, using Ansible's ``connection`` to it.
 
     Use it in a with-block. Entering raises AnsibleError if the login fails, and leaving closes all connections.
@@ -67,7 +67,7 @@ class SshWay(Way):
         self._carriers: list[subprocess.Popen] = []
         self._forwards = True
 
-    def __enter__(self) -> SshWay:
+    def __enter__(self) -> SshRoute:
         self._log_in()
         return self
 

@@ -26,13 +26,13 @@ _LOOSE_WORDS = (
 )
 
 
-def misspelt(places: list[Place]) -> dict[str, tuple[str, str]]:
+def find_misspelt(places: list[Place]) -> dict[str, tuple[str, str]]:
     """Map each variable that resembles an option to that option and to the place that sets the variable.
 
     A variable that another variable uses counts as the user's own. Words of ``-e`` without ``=`` are included, with no
     option.
     """
-    given = unknown(places)
+    given = find_unknown(places)
     near = {name: option for name in given if (option := _meant(name, OPTION_NAMES))}
     if given.get(_LOOSE) == EXTRA:
         near[_LOOSE] = ""
@@ -44,7 +44,7 @@ def misspelt(places: list[Place]) -> dict[str, tuple[str, str]]:
     }
 
 
-def unknown(places: list[Place]) -> dict[str, str]:
+def find_unknown(places: list[Place]) -> dict[str, str]:
     """Map each variable that is not an option to the place that sets it."""
     return {name: place.where for place in places for name in place.variables if name not in OPTION_NAMES}
 

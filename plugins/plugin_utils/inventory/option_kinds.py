@@ -32,7 +32,7 @@ Test = Callable[[Any], bool]
 class Kind(NamedTuple):
     """A kind of value: what messages call it, its test, and whether a message may show a value that fails."""
 
-    words: str
+    description: str
     fits: Test
     is_shown: bool = True
 
@@ -179,7 +179,7 @@ _JUDGED_WHERE_READ = (
     "atlasdb_kvs_new_login", "atlasdb_service_name", "timelock_accept_identity", "timelock_accept_unproven",
     "timelock_client_ssl", "timelock_highest_issued", "timelock_server_urls",
 )  # fmt: skip
-"""The plan, or the look at a node, refuses these with codes of their own."""
+"""The plan, or the probe of a node, refuses these with codes of their own."""
 
 
 def kind_of(name: str, option: Mapping) -> Kind:
@@ -197,7 +197,7 @@ def kind_of(name: str, option: Mapping) -> Kind:
         return (may_be_null if value is None else is_valid(value)) and kind.fits(value)
 
     if name in _ABOVE_ZERO:
-        return Kind(f"{kind.words} above 0", lambda value: fits(value) and float(value) > 0)
+        return Kind(f"{kind.description} above 0", lambda value: fits(value) and float(value) > 0)
     if name in _SWITCH_OR_NOTHING:
         return Kind("true, false or nothing", _or_nothing(fits))
     return kind._replace(fits=fits)

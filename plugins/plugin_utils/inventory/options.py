@@ -16,7 +16,7 @@ from ansible import constants
 from ansible.errors import AnsibleError, AnsibleValueOmittedError
 from jinja2 import UndefinedError
 
-from ...module_utils.planning.ansible_errors import do_for
+from ...module_utils.planning.ansible_errors import advice_for
 from ...module_utils.printable import printable
 from ...module_utils.refusal import Refusal
 from .option_kinds import KINDS
@@ -74,7 +74,7 @@ def refuse_options(variables: Mapping, value_of: Callable, only: tuple[str, ...]
             # The modules have defaults for a node's options.
             if not (isinstance(error, AnsibleValueOmittedError) and name.startswith("atlasdb_")):
                 said = unread(error)
-                wrong.append((f"{name} cannot be read: {said}", do_for({"msg": f"template: {said}"})))
+                wrong.append((f"{name} cannot be read: {said}", advice_for({"msg": f"template: {said}"})))
     if wrong:
         found, advice = zip(*sorted(wrong))
         do = " ".join(one for one in dict.fromkeys(advice) if one != _DO)
@@ -90,8 +90,8 @@ def _fault(name: str, variables: Mapping, value_of: Callable) -> tuple[str, str]
         return None
     if not kind.fits(value):
         shown = f"{value!r}, which is " if kind.is_shown and not _has_password(value) else ""
-        is_json = kind.words.startswith(("a list", "a dictionary"))
-        return f"{name} is {shown}not {kind.words}", _AS_JSON if is_json else _DO
+        is_json = kind.description.startswith(("a list", "a dictionary"))
+        return f"{name} is {shown}not {kind.description}", _AS_JSON if is_json else _DO
     if name in _WRITTEN and value and _is_inventory(str(value), variables, value_of):
         return f"{name} is {value}, which is the inventory itself", "Name another file."
     # A killed run's journal could keep the next run from starting, with a service down.

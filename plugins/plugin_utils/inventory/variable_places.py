@@ -115,11 +115,13 @@ class VariablePlaces:
     def _places(self, entity: Group | Host) -> list[Place]:
         if entity not in self._known:
             within = entity.get_ancestors() if isinstance(entity, Group) else {*entity.get_groups()}
-            found = [Place(where, entity, within, layer, given) for where, layer, given in self._look(entity) if given]
+            found = [
+                Place(where, entity, within, layer, given) for where, layer, given in self._layers(entity) if given
+            ]
             self._known[entity] = found
         return self._known[entity]
 
-    def _look(self, entity: Group | Host) -> Iterator[tuple[str, int, Mapping]]:
+    def _layers(self, entity: Group | Host) -> Iterator[tuple[str, int, Mapping]]:
         """Read the variables as ansible-inventory does, but keep each place separate."""
         where = f"group {entity.name}" if isinstance(entity, Group) else "its own variables"
         for line, variables in self._lines.get(entity.name, []) if isinstance(entity, Host) else []:

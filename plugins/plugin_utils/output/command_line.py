@@ -41,7 +41,7 @@ _ACCESS = {
 
 def command_for(do: str) -> str | None:
     """The command for ``do``, such as ``migrate.yml --limit orders-1``; None where that names no playbook."""
-    return typed(do, context.CLIARGS)
+    return command_as_called(do, context.CLIARGS)
 
 
 def to_type(playbook: str, purpose: str) -> list[str]:
@@ -53,7 +53,7 @@ def to_type(playbook: str, purpose: str) -> list[str]:
     return [f"{purpose}, type{', with the same -e as before' if values else ''}:", command_for(playbook) or playbook]
 
 
-def typed(do: str, called: Mapping[str, Any]) -> str | None:
+def command_as_called(do: str, called: Mapping[str, Any]) -> str | None:
     """Like ``command_for``, for a run that was ``called`` with these options of ansible-playbook.
 
     Inventory, limit, login, vaults and files of variables are those of that call. Values that were typed with ``-e``

@@ -31,7 +31,7 @@ from .run_reports import write_from_journal
 _NOTE = mmap.mmap(-1, 1 << 16)
 
 
-def note(path: str, playbook: str) -> None:
+def note_journal(path: str, playbook: str) -> None:
     """Remember the journal's ``path``, and the playbook that resumes its run, such as ``migrate.yml``."""
     _remember({"journal": path, "playbook": playbook})
 
@@ -66,7 +66,7 @@ def _say_without_verdict(path: str, playbook: str) -> None:
         unknown = f"The run has no journal. To see whether a service is down, type: {command_for('status.yml')}"
         Display().display(printable(unknown), color=constants.COLOR_WARN)
         return
-    said = last_words(lines, playbook)
+    said = interruption_message(lines, playbook)
     # The services that are down are printed even if the report fails.
     with contextlib.suppress(Exception):
         report = write_from_journal(os.path.dirname(path), lines)
@@ -76,7 +76,7 @@ def _say_without_verdict(path: str, playbook: str) -> None:
         Display().display(printable(line), color=constants.COLOR_ERROR)
 
 
-def last_words(lines: list, playbook: str) -> list[str]:
+def interruption_message(lines: list, playbook: str) -> list[str]:
     """The final message for a run with the journal ``lines``; empty if the run left no node down."""
     said = [
         f"{name}: told to stop, and not seen to serve since {_time(left['since'])}: {', '.join(left['nodes'])}."

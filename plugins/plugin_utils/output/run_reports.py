@@ -14,14 +14,14 @@ from ...module_utils.planning.outputs.verdict import Terminal
 from ...module_utils.printable import printable
 from ...module_utils.report.folder import without_report
 from ...module_utils.report.handover_report import file_of, report_of, write
-from ...module_utils.report.killed import is_over, told_by
+from ...module_utils.report.killed import is_over, report_input_from_journal
 from ...module_utils.run import journal
 from ..report_page.page import page
 from .command_line import command_for
 from .maker import made_by, now
 
 
-def report_now(params: dict) -> dict:
+def build_report(params: dict) -> dict:
     """The report as a document. Raises OSError."""
     by = made_by()
     return report_of(params, now(), {**by, "user": params.get("of") or by["user"]})
@@ -29,14 +29,14 @@ def report_now(params: dict) -> dict:
 
 def write_report(params: dict) -> dict:
     """Write the report as JSON and as a page, and return it. Raises OSError."""
-    report = report_now(params)
+    report = build_report(params)
     # The JSON comes first, so that a report exists even if the page fails.
     write(file_of(params, "json"), json.dumps(report, indent=4, sort_keys=True, default=str) + "\n")
     write(file_of(params, "html"), page(report))
     return report
 
 
-def write_of_killed(directory: str) -> list[str]:
+def write_killed_runs_reports(directory: str) -> list[str]:
     """Write the missing reports of ended runs in ``directory``, and return their pages' paths. Raises OSError."""
     found = map(_lines, without_report(directory))
     return [page for lines in found if is_over(lines) and (page := write_from_journal(directory, lines))]
@@ -53,7 +53,7 @@ def _lines(path: str) -> list:
 
 def write_from_journal(directory: str, lines: list) -> str | None:
     """Write a report from the journal ``lines`` alone, if they suffice, and return its page's path. Raises OSError."""
-    told = told_by(lines, Terminal(command_for=command_for))
+    told = report_input_from_journal(lines, Terminal(command_for=command_for))
     if told is None:
         return None
     params = {"directory": directory, **told}

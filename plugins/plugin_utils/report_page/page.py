@@ -14,7 +14,7 @@ from markupsafe import Markup
 
 from ...module_utils.planning.fleet import alike
 from ...module_utils.planning.outputs import verdict
-from ...module_utils.planning.outputs.expected import in_words, seconds_of
+from ...module_utils.planning.outputs.expected import format_duration, seconds_of
 from ...module_utils.procedures import table as steps
 from ...module_utils.report.history import BACKUP, BOUND, FRESH
 from ...module_utils.report.outage import Part
@@ -61,7 +61,7 @@ def page(report: dict) -> str:
 def _took(taken: list, expected: dict | None) -> str | None:
     if not taken or not expected:
         return None
-    return f"{in_words(seconds_of(taken))} (expected {in_words(expected['run_seconds'])})"
+    return f"{format_duration(seconds_of(taken))} (expected {format_duration(expected['run_seconds'])})"
 
 
 def _headline(outcomes: list, what: str) -> str:
@@ -74,7 +74,7 @@ def _headline(outcomes: list, what: str) -> str:
 
 def _service(name: str, service: dict, anchor: str, way_back: bool) -> dict:
     end = service["end"]
-    way = steps.way_of(service["todo"], [step["step"] for step in end["steps"]])
+    way = steps.procedure_taken(service["todo"], [step["step"] for step in end["steps"]])
     return {
         "name": name,
         "titles": {step: steps.title(step, way) for step in steps.SHORT},

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from ...module_utils.planning.facts import ACCEPTED, NEW_LIST, REHEARSE, RENAME, REVERSE
 from ...module_utils.planning.outputs import verdict
-from ...module_utils.procedures.table import BACK, PUT_BACK
+from ...module_utils.procedures.table import PUT_BACK, ROLLBACK_STEPS
 from ...module_utils.report.history import BOUND, FRESH
 from ...module_utils.run import journal
 from ...module_utils.stores.clients.sessions import HOSTS, NODES, STORE
@@ -276,7 +276,7 @@ def _how(todo: str, proof: dict) -> tuple:
         return _HOW_PUT_BACK
     if todo == RENAME and kind == "timelock" and not _forwarded(proof):
         return _HOW_LEFT
-    back = todo == REVERSE or proof["step"] in (*BACK, "quiet_stop")
+    back = todo == REVERSE or proof["step"] in (*ROLLBACK_STEPS, "quiet_stop")
     return (_HOW_BACK if back and todo != RENAME and kind in _HOW_BACK else _HOW).get(kind, (kind, "–"))
 
 

@@ -15,10 +15,10 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.document import FORMAT
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.workflow import (
     JOB,
-    ended_well,
     refuse_job,
+    success_statistic,
+    workflow as workflow_of,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.workflow import workflow as workflow_of
 
 from lab import playbooks
 from support.awx_here import (
@@ -131,7 +131,7 @@ def test_after_a_job_that_did_not_succeed_no_later_one_changes_anything_and_the_
                 return FAILED, {}
             begun.add(node["identifier"])
             # A playbook of the user's own may fail the job after the migration has ended well.
-            return fate, {} if fate in NOT_WEIGHED else ended_well(job)
+            return fate, {} if fate in NOT_WEIGHED else success_statistic(job)
 
         return begun, set(run_workflow(made["nodes"], run).values())
 

@@ -13,7 +13,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.expected import in_words
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.expected import format_duration
 
 from support.fleet import Fleet, Run, fleet, lab, wait_for
 
@@ -136,7 +136,7 @@ def test_the_plan_says_how_long_it_will_take_by_what_earlier_services_took_and_t
     # One more service at a time, or one less, makes at most twice or half of it.
     assert measured / 2 - 0.2 <= outage <= measured * 2 + 0.2
     assert f"(expected {outage} s)" in story.page
-    assert f"(expected {in_words(story.report['expected']['run_seconds'])})" in story.page
+    assert f"(expected {format_duration(story.report['expected']['run_seconds'])})" in story.page
 
 
 def test_a_service_that_was_moved_beside_others_goes_on_alone_too(story):

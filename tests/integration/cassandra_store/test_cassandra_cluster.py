@@ -15,9 +15,9 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Gua
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import (
     connection as cassandra_connection,
+    record as cassandra_record,
+    store as cassandra,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import record as cassandra_record
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import store as cassandra
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import encode
 from cassandra import ConsistencyLevel, OperationTimedOut
 

@@ -17,10 +17,12 @@ from types import SimpleNamespace
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import login as cassandra_login
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import record as cassandra_record
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import store as cassandra
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import trial as cassandra_trial
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import (
+    login as cassandra_login,
+    record as cassandra_record,
+    store as cassandra,
+    trial as cassandra_trial,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.connection import Unsettled
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import (
     BACKUP,

@@ -20,14 +20,14 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import LARGEST_BOUND
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.route import taken
+from ansible_collections.atlasdb.timelock.plugins.module_utils.route import current_route
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import (
     connection as cassandra_connection,
+    record as cassandra_record,
+    row as cassandra_row,
+    store as cassandra,
+    thrift as cassandra_thrift,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import record as cassandra_record
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import row as cassandra_row
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import store as cassandra
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import thrift as cassandra_thrift
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import encode
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import Punch, key_of
@@ -978,7 +978,7 @@ def test_thrift_of_another_cluster_of_the_same_name_is_refused(service, opened, 
     other = Cassandra(tmp_path / service.cluster.folder.name, {})
     other.create(service.cluster.version)
     store = opened(service.kvs)
-    monkeypatch.setattr(taken(), "end_of", lambda host, to: (other.addresses[0] if to == port else host, to))
+    monkeypatch.setattr(current_route(), "end_of", lambda host, to: (other.addresses[0] if to == port else host, to))
     try:
         other.start()
         refusal = refused(store.other_ports, {port})

@@ -10,8 +10,7 @@ import subprocess
 import sys
 
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
+from hypothesis import given, strategies as st
 
 from lab.checker import SHOWN_PER_KIND, check_folder, judge
 from lab.journal import Journal, JournalError, Origin, Requests, read_file

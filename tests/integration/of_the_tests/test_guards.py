@@ -246,8 +246,8 @@ GUARDS = {
         "planning/checks/kept_plan.py", "before.get(key) != now[key]", f"{PLAN}/checks/test_kept_plan.py",
     ),
     "no_way_begins_while_another_is_unfinished": Guard(
-        "planning/checks/store_checks.py", "unfinished_other_way(service) or ", f"{PLAN}/procedures/test_rollback.py",
-        "",
+        "planning/checks/store_checks.py", "check_no_other_procedure(service) or ",
+        f"{PLAN}/procedures/test_rollback.py", "",
     ),
     "a_timelock_that_answers_is_not_lost": Guard(
         "planning/procedures/rollback.py", "service.fresh_timestamp is not None", f"{PLAN}/procedures/test_rollback.py",
@@ -549,7 +549,7 @@ GUARDS = {
         "procedures/checks/start_proofs.py", 'require_above_known(plan, last, "timelock-behind-backup")', STEPS, "pass",
     ),
     "the_old_namespace_is_still_quiet_after_a_rename": Guard(
-        "procedures/checks/start_proofs.py", "require_quiet(earlier, later)", STEPS, "pass",
+        "procedures/checks/start_proofs.py", "require_idle(earlier, later)", STEPS, "pass",
     ),
     "another_list_leads_to_the_same_leader": Guard(
         "procedures/rolling.py", "require_one_cluster(node, used, fresh)", STEPS, "pass",
@@ -589,7 +589,7 @@ GUARDS = {
         f"{UNITS}/procedures/checks/test_rollback.py",
     ),
     "a_client_that_has_migrated_itself_is_not_believed": Guard(
-        "procedures/checks/migration.py", "return handed_over(plan, store, expected, fresh)",
+        "procedures/checks/migration.py", "return prove_handover(plan, store, expected, fresh)",
         f"{UNITS}/procedures/test_handover_check.py", "return {}",
     ),
 }  # fmt: skip

@@ -24,9 +24,9 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Re
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import (
     connection as cassandra_connection,
+    login as cassandra_login,
+    trial as cassandra_trial,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import login as cassandra_login
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import trial as cassandra_trial
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.connection import CassandraConnection
 from cassandra import Unauthorized
 from cassandra.auth import PlainTextAuthProvider

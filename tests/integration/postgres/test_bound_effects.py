@@ -18,8 +18,10 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import
     timestamp_restore,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import CONFIGURED, SERVING, stamp_now
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import connection as postgres_connection
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import store as postgres
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import (
+    connection as postgres_connection,
+    store as postgres,
+)
 
 from postgres.test_kvs_modules import NODES, handover
 from support.module_calls import call

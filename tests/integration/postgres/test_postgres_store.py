@@ -16,9 +16,11 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import LARG
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import connection as postgres_connection
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import punch as postgres_punch
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import table as postgres_table
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import (
+    connection as postgres_connection,
+    punch as postgres_punch,
+    table as postgres_table,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import Punch, key_of, newest_of
 
 from lab import ports

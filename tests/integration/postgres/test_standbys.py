@@ -18,9 +18,11 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import
     timestamp_invalidate,
     timestamp_restore,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import connection as postgres_connection
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import store as postgres
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import table as postgres_table
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import (
+    connection as postgres_connection,
+    store as postgres,
+    table as postgres_table,
+)
 
 from lab.postgres import Postgres
 from support.fleet import fleet, lab, wait_for

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import time
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.fleet_plan import punch_look
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_info import describe_store
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks import wall_clock_checks
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import (
@@ -18,6 +17,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts im
     Service,
     Timelock,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.punches import read_punches
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import key_of
 
@@ -49,7 +49,7 @@ def weighed(store, check, mode: str = "leader", hours: int = 0) -> list:
         "probe": {"clock": time.time(), "process": process},
     }
     nodes = (Node.of({"name": "orders-1", "look": look}),)
-    read = {**describe_store(store), "punches": punch_look(store, nodes, hours)}
+    read = {**describe_store(store), "punches": read_punches(store, nodes, hours)}
     read["elsewhere"] = store.records_elsewhere(["orders-1"])
     nothing_asked = Request(**dict.fromkeys(Request.__dataclass_fields__))
     service = Service("orders", nodes, read, Timelock((), ("orders",), {}), nothing_asked)
@@ -59,8 +59,10 @@ def weighed(store, check, mode: str = "leader", hours: int = 0) -> list:
 def test_a_table_to_which_the_running_service_writes_nothing_is_refused_and_its_own_is_not(empty_database, opened):
     use("orders", 52_010_001, empty_database, 0)
     use("public", 1_010_001, empty_database, 60)
-    assert weighed(opened(empty_database.kvs), wall_clock_checks.uses_this_store) == []
-    (refusal,) = weighed(opened({**empty_database.kvs, "search_path": "public"}), wall_clock_checks.uses_this_store)
+    assert weighed(opened(empty_database.kvs), wall_clock_checks.check_uses_this_store) == []
+    (refusal,) = weighed(
+        opened({**empty_database.kvs, "search_path": "public"}), wall_clock_checks.check_uses_this_store
+    )
     assert refusal.code == "probe-blind" and "the table public._timestamp the last one is of" in refusal.found
 
 
@@ -79,7 +81,7 @@ def test_a_service_that_was_moved_by_another_table_is_found_by_its_record_and_by
         key = key_of(int(time.time() * 1000) - minute * MINUTE).hex()
         empty_database.run(f"INSERT INTO orders._punch VALUES ('\\x{key}', 't', {1_010_010 - minute}, '')")
     store = opened(empty_database.kvs)
-    (refusal,) = weighed(store, wall_clock_checks.timestamps_rose, "timelock")
+    (refusal,) = weighed(store, wall_clock_checks.check_timestamps_rose, "timelock")
     assert refusal.code == "timestamps-went-back"
     assert "wrote down the timestamp 52009991, and at" in refusal.found and "Z 1010010." in refusal.found
     assert "Run of-before has moved it by another table: public._timestamp is invalidated at 1010001." in refusal.found

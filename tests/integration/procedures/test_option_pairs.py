@@ -23,8 +23,7 @@ from bench import ssh
 from lab import by_hand, playbooks
 from lab.lab import Lab
 from lab.service import Service
-from support import cassandra_here, failed_starts, fence_logins
-from support import option_pairs as drawn
+from support import cassandra_here, failed_starts, fence_logins, option_pairs as drawn
 from support.fleet import CASSANDRA, Fleet, Run, fleet, lab
 
 __all__ = ["lab"]

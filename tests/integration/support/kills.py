@@ -16,8 +16,12 @@ from types import MappingProxyType
 from typing import NamedTuple
 
 import yaml
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import STEPS as TITLED
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import TASKS, WAYS, for_role
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import (
+    PROCEDURES,
+    STEPS as TITLED,
+    TASKS,
+    steps_for_role,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import EFFECTS
 
 from lab import playbooks
@@ -101,7 +105,7 @@ def _each(tasks: list[dict], folder: Path):
 def tasks_of(step: str):
     """The tasks of a step, as the files of the ways bring them in."""
     folder = ROLES / "timelock/tasks"
-    entries = (entry for way in WAYS for entry in _read(folder / f"{for_role(way)['files'][0]}.yml"))
+    entries = (entry for way in PROCEDURES for entry in _read(folder / f"{steps_for_role(way)['files'][0]}.yml"))
     own = (entry for entry in entries if entry.get("vars", {}).get("timelock_step") == step)
     files = (entry.get("ansible.builtin.import_tasks") or entry["ansible.builtin.include_tasks"] for entry in own)
     # That file gives a node back what the step prepare and its turn gave it, by the same tasks.

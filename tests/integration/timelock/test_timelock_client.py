@@ -14,7 +14,7 @@ from urllib.parse import urlsplit
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.client import TimeLock
-from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.cluster import bring_above, look
+from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.cluster import bring_above, probe_cluster
 
 from lab.timelock.cluster import Cluster
 
@@ -66,7 +66,7 @@ def after(seconds, call, *args):
 @pytest.mark.parametrize("settings", FLAVOURS)
 def test_a_cluster_is_looked_at_woken_and_fast_forwarded(start, settings):
     cluster = start(**settings)
-    seen = look(client(cluster))
+    seen = probe_cluster(client(cluster))
     assert seen["leader"] is None
     assert [node["is_leader"] for node in seen["nodes"]] == [False] * 3
     assert len({node["uuid"] for node in seen["nodes"]}) == 3
@@ -76,7 +76,7 @@ def test_a_cluster_is_looked_at_woken_and_fast_forwarded(start, settings):
     assert (moved["changed"], moved["before"], moved["fresh_timestamp"]) == (True, 1, 5_000_002)
     assert moved["leader"] == cluster.urls[cluster.leader()]
 
-    seen = look(client(cluster), "orders")
+    seen = probe_cluster(client(cluster), "orders")
     assert seen["leader"] == moved["leader"]
     assert seen["namespaces"] == ["orders"]
     assert seen["fresh_timestamp"] == 5_000_003
@@ -87,13 +87,13 @@ def test_a_cluster_is_looked_at_woken_and_fast_forwarded(start, settings):
 def test_a_cluster_whose_namespaces_have_leaders_of_their_own_is_one_like_any_other(start, settings):
     cluster = start(leader_for_each=True, **settings)
     cluster.kill(2)
-    seen = look(client(cluster))
+    seen = probe_cluster(client(cluster))
     assert [node["reachable"] for node in seen["nodes"]] == [True, True, False]
     assert (seen["leader"], {node["is_leader"] for node in seen["nodes"]}) == (None, {None})
     assert len({node["uuid"] for node in seen["nodes"]}) == 3, "so that one server under two names is noticed"
     for namespace in "orders", "users", "billing":
         assert bring_above(client(cluster), namespace, 5_000_000)["fresh_timestamp"] == 5_000_002
-        seen = look(client(cluster), namespace)
+        seen = probe_cluster(client(cluster), namespace)
         assert {node["leader_seen"] for node in seen["nodes"][:2]} == {seen["leader"]}
     cluster.kill(1)
     assert refusal(client(cluster, deadline=2.0).fresh_timestamp, "orders").code == "timelock-unreachable"
@@ -103,7 +103,7 @@ def test_a_cluster_whose_namespaces_have_leaders_of_their_own_is_one_like_any_ot
 def test_looking_and_check_mode_create_no_namespace(start, settings):
     cluster = start(**settings)
     cluster.wake("billing")
-    look(client(cluster))
+    probe_cluster(client(cluster))
     bring_above(client(cluster), "orders", 5_000_000, check_mode=True)
     assert client(cluster).namespaces() == ["billing"]
     assert [request for request in cluster.requests() if "orders" in request["target"]] == []
@@ -178,7 +178,7 @@ def test_timestamps_survive_the_loss_of_all_servers(cluster):
     before = bring_above(client(cluster), "orders", 5_000_000)["fresh_timestamp"]
     for index in range(3):
         cluster.kill(index)
-    assert refusal(look, client(cluster, deadline=1.0)).code == "timelock-unreachable"
+    assert refusal(probe_cluster, client(cluster, deadline=1.0)).code == "timelock-unreachable"
     cluster.start()
     assert client(cluster).fresh_timestamp("orders") > before
     assert bring_above(client(cluster), "orders", before)["changed"] is False
@@ -238,7 +238,7 @@ def test_a_wrong_context_path_is_refused_at_once(start):
     began = time.monotonic()
     for base in ("", "/timelock", "/api"):
         servers = [url.replace("/timelock/api", base) for url in cluster.urls]
-        assert refusal(look, TimeLock(servers)).code == "timelock-not-timelock"
+        assert refusal(probe_cluster, TimeLock(servers)).code == "timelock-not-timelock"
         assert refusal(bring_above, TimeLock(servers), "orders", 5).code == "timelock-not-timelock"
     assert time.monotonic() - began < 5
 
@@ -246,10 +246,10 @@ def test_a_wrong_context_path_is_refused_at_once(start):
 def test_a_server_of_another_authority_is_refused(start):
     trusted, cluster = start(tls=True, nodes=1), start(tls=True)
     for ca_path in (trusted.ca_path, None):
-        refused = refusal(look, TimeLock(cluster.urls, ca_path=ca_path))
+        refused = refusal(probe_cluster, TimeLock(cluster.urls, ca_path=ca_path))
         assert refused.code == "timelock-tls"
         assert "certificate" in refused.found
-    assert look(TimeLock(cluster.urls, validate_certs=False))["quorum"] == 2
+    assert probe_cluster(TimeLock(cluster.urls, validate_certs=False))["quorum"] == 2
 
 
 def test_many_services_are_brought_above_at_once(cluster):

@@ -10,17 +10,7 @@ from __future__ import annotations
 
 from cassandra.cluster import Session
 
-from lab.node.cassandra_row import (
-    BOUND_BYTES,
-    INVALIDATED,
-    OLD_TS,
-    TS,
-    both,
-    compare_and_set,
-    decode,
-    encode,
-    execute,
-)
+from lab.node.cassandra_row import BOUND_BYTES, INVALIDATED, OLD_TS, TS, both, compare_and_set, decode, encode, execute
 from lab.node.failures import IllegalState, SafeIllegalState
 from lab.node.log import log
 from lab.node.store import INITIAL_BOUND

@@ -20,7 +20,7 @@ import socket
 import time
 from dataclasses import dataclass
 
-from ...masking import secrets_of, without
+from ...masking import hide_secrets, secrets_in_environment
 from . import login, output, program
 from .launch import Launch
 
@@ -52,7 +52,7 @@ class Command:
         self._buffer = b""
         self._keep_words = keep_words
         self._reader, writer = os.pipe()
-        self._asking, asked = output.ends()
+        self._asking, asked = output.socket_pair()
         self._keeper = os.fork()
         if self._keeper == 0:
             try:
@@ -64,7 +64,7 @@ class Command:
 
     def printed(self) -> str:
         """The last lines that the command, and whatever it has left behind, have printed so far."""
-        return output.so_far(self._asking)
+        return output.output_so_far(self._asking)
 
     def poll(self, seconds: float) -> Outcome | None:
         """The outcome, after at most ``seconds``; None while it runs."""
@@ -86,8 +86,8 @@ class Command:
             elif told["status"] is None or not self._keep_words:
                 self._outcome = Outcome(told["status"], told["words"])
             else:
-                secrets = secrets_of(self.launch.setting.environment if self.launch.setting else os.environ)
-                self._outcome = Outcome(told["status"], without(self.printed(), secrets)[-_WORDS:])
+                secrets = secrets_in_environment(self.launch.setting.environment if self.launch.setting else os.environ)
+                self._outcome = Outcome(told["status"], hide_secrets(self.printed(), secrets)[-_WORDS:])
         if not data and self._outcome is None:
             self._outcome = Outcome(None, "the process that ran it was killed")
         if self._outcome is not None:
@@ -120,7 +120,7 @@ def _run(arguments: list[str], folder: str, asked: socket.socket, writer: int, l
     try:
         words, reader = output.collect(asked)
         if launch.scope:
-            login.leave(launch.scope, [reader] if launch.opens_session else [reader, os.getpid()])
+            login.leave_login(launch.scope, [reader] if launch.opens_session else [reader, os.getpid()])
         pid = program.begin(arguments, folder, words, words, launch.user, launch.setting)
         _tell(writer, {"pid": pid})
         _tell(writer, {"status": program.wait(pid), "words": ""})

@@ -40,14 +40,14 @@ LIMIT_NAMES = {number: name for name, number in _LIMITS.items()}
 _LIMIT = re.compile(r"^Max ([a-z]+(?: [a-z]+)*?) +(\d+|unlimited) +(\d+|unlimited)\b", re.MULTILINE)
 
 
-class Heritage(NamedTuple):
+class Environment(NamedTuple):
     """The ``setting`` of a process, and whether its user wrote its pid file, as one who starts it would."""
 
     setting: Setting
     own_pid_file: bool
 
 
-def told(pid: int, name: str) -> str:
+def read_proc_file(pid: int, name: str) -> str:
     """A file of a process in /proc; empty if it has ended, or this login may not see it."""
     try:
         with open(f"/proc/{pid}/{name}", "rb") as file:
@@ -56,23 +56,25 @@ def told(pid: int, name: str) -> str:
         return ""
 
 
-def of(node: Node, look: Look) -> Heritage | None:
+def of_service(node: Node, probe: Look) -> Environment | None:
     """That of the running service; None if it does not run."""
-    pid = look.main
+    pid = probe.main
     if pid is None:
         return None
-    environment = dict(entry.split("=", 1) for entry in told(pid, "environ").split("\0") if entry.find("=") > 0)
+    environment = dict(
+        entry.split("=", 1) for entry in read_proc_file(pid, "environ").split("\0") if entry.find("=") > 0
+    )
     limits = [
         (_LIMITS[name], _number(soft), _number(hard))
-        for name, soft, hard in _LIMIT.findall(told(pid, "limits"))
+        for name, soft, hard in _LIMIT.findall(read_proc_file(pid, "limits"))
         if name in _LIMITS
     ]
-    umask = re.search(r"^Umask:\s*(\d+)", told(pid, "status"), re.MULTILINE)
+    umask = re.search(r"^Umask:\s*(\d+)", read_proc_file(pid, "status"), re.MULTILINE)
     user = node.processes.user(pid)
     if user is None:
         return None
-    own_pid_file = all(_owner(path) == user["uid"] for path in look.state.pid_files)
-    return Heritage(Setting(environment, limits, int(umask[1], 8) if umask else Setting({}).umask), own_pid_file)
+    own_pid_file = all(_owner(path) == user["uid"] for path in probe.state.pid_files)
+    return Environment(Setting(environment, limits, int(umask[1], 8) if umask else Setting({}).umask), own_pid_file)
 
 
 def _number(text: str) -> int:
@@ -85,9 +87,9 @@ def _owner(path: str) -> int | None:
     return None
 
 
-def keep(node: Node, look: Look) -> None:
+def keep(node: Node, probe: Look) -> None:
     """Keep that of the running service. If it does not run, as after a failed start, what was kept before stays."""
-    found = of(node, look)
+    found = of_service(node, probe)
     if found is not None:
         disk.write_json(node.install.heritage, {**found.setting._asdict(), "own_pid_file": found.own_pid_file})
 
@@ -118,17 +120,19 @@ def without_secrets(node: Node) -> dict[str, Any] | None:
     kept = _kept(node)
     if kept is None:
         return None
-    plain = {name: value for name, value in kept["environment"].items() if not masking.secrets_of({name: value})}
+    plain = {
+        name: value for name, value in kept["environment"].items() if not masking.secrets_in_environment({name: value})
+    }
     return {**kept, "environment": plain}
 
 
-def recall(node: Node) -> Heritage | None:
+def recall(node: Node) -> Environment | None:
     """What was kept; None if nothing was."""
     kept = _kept(node)
     if kept is None:
         return None
     limits = [tuple(limit) for limit in kept["limits"]]
-    return Heritage(Setting(kept["environment"], limits, kept["umask"]), kept["own_pid_file"])
+    return Environment(Setting(kept["environment"], limits, kept["umask"]), kept["own_pid_file"])
 
 
 def take_off_disk(node: Node) -> None:

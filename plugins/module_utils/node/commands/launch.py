@@ -18,9 +18,8 @@ from ...refusal import Refusal
 from ..files import disk
 from ..node import Node
 from ..processes.probe import Look
-from . import environment as heritage
-from . import login
-from .environment import Heritage
+from . import environment as kept_environment, login
+from .environment import Environment
 from .program import Setting, variables_of
 
 _OF_A_SESSION = re.compile(
@@ -72,19 +71,19 @@ class Launch(NamedTuple):
     opens_session: bool = False
 
 
-def of_start(node: Node, user: dict | None, as_login: bool = False) -> Launch:
+def launch_for_start(node: Node, user: dict | None, as_login: bool = False) -> Launch:
     """How to run the start command of a service that ran as ``user``; ``as_login``: even if that user might."""
     if node.manager.start_ends:
         return Launch(scope=node.service.name if node.manager.start_leaves_a_monitor else None)
-    left, scripts = heritage.recall(node), _scripts(node.manager.start)
+    left, scripts = kept_environment.recall(node), _scripts(node.manager.start)
     as_user = not as_login and _user_starts_it(node, left, scripts)
     setting = _setting(left, user, as_user, scripts) if left else None
     return Launch(user if as_user else None, setting, node.service.name, as_login or bool(_SU.search(scripts)))
 
 
-def of_stop(node: Node, user: dict | None) -> Launch:
+def launch_for_stop(node: Node, user: dict | None) -> Launch:
     """How to run the stop command: as the login, with the service's variables, which its script may need as well."""
-    left = None if node.manager.start_ends else heritage.recall(node)
+    left = None if node.manager.start_ends else kept_environment.recall(node)
     if left is None:
         return Launch()
     return Launch(setting=Setting(_setting(left, user, False, _scripts(node.manager.stop)).environment))
@@ -100,7 +99,7 @@ def _is_login(user: dict | None) -> bool:
     return user is None or user["uid"] == os.geteuid()
 
 
-def _user_starts_it(node: Node, left: Heritage | None, scripts: str) -> bool:
+def _user_starts_it(node: Node, left: Environment | None, scripts: str) -> bool:
     """Whether the start command is for the service's user, and not one for root that finds that user by itself."""
     if node.manager.starts_as_caller:
         return True
@@ -131,7 +130,7 @@ def _script(path: str) -> list[str]:
     return []
 
 
-def _setting(left: Heritage, user: dict | None, as_user: bool, scripts: str) -> Setting:
+def _setting(left: Environment, user: dict | None, as_user: bool, scripts: str) -> Setting:
     had = {name: _AGENT.sub("", value) for name, value in _lasting(left.setting.environment).items()}
     # The client of another manager may find that by the login's variables.
     delegates = not as_user and bool(_DELEGATES.search(scripts))
@@ -154,20 +153,20 @@ def _steers_root(name: str) -> bool:
     return bool(_STEERS_ROOT.fullmatch(name))
 
 
-def after_stop(node: Node, look: Look) -> dict:
+def predict_stop(node: Node, probe: Look) -> dict:
     """What the manager predicts of a stop, with what a start from this login adds to that: ``not_carried``."""
     found = node.manager.after_stop()
     why_not = found["why_not_startable"] or _why_not(node)
-    return {**found, "why_not_startable": why_not, "not_carried": _not_carried(node, look)}
+    return {**found, "why_not_startable": why_not, "not_carried": _not_carried(node, probe)}
 
 
 def _why_not(node: Node) -> dict | None:
     """A refusal's ``found`` and ``do`` if the service would end with the login that starts it; else None."""
-    if node.manager.start_ends or login.can_leave() or not login.ends_at_logout(os.getpid()):
+    if node.manager.start_ends or login.can_leave_login() or not login.ends_at_logout(os.getpid()):
         return None
     if _DELEGATES.search(_scripts(node.manager.start)):
         return None
-    user = login.name_of(os.geteuid())
+    user = login.user_name(os.geteuid())
     return {
         "found": f"{node.service.name} would end when Ansible logs out: logind has KillUserProcesses, and {user} has no"
         " systemd of its own to start it in.",
@@ -175,10 +174,10 @@ def _why_not(node: Node) -> dict | None:
     }
 
 
-def _not_carried(node: Node, look: Look) -> list[str]:
+def _not_carried(node: Node, probe: Look) -> list[str]:
     """What the running service has, and a start by the collection does not give it. Names no value of a variable."""
-    pid = look.main
-    left = None if node.manager.start_ends else heritage.of(node, look)
+    pid = probe.main
+    left = None if node.manager.start_ends else kept_environment.of_service(node, probe)
     scripts = _scripts(node.manager.start) if left else ""
     if pid is None or left is None or _DELEGATES.search(scripts):
         return []
@@ -189,7 +188,7 @@ def _not_carried(node: Node, look: Look) -> list[str]:
         lost.append(f"the variables and limits that its start command resets when it changes the user{withheld}")
     if not _capabilities(os.getpid(), "CapEff") & _CAP_SYS_RESOURCE:
         lost += [
-            f"its limit of {heritage.LIMIT_NAMES[which]}, which is above this login's"
+            f"its limit of {kept_environment.LIMIT_NAMES[which]}, which is above this login's"
             for which, soft, _hard in left.setting.limits
             if _is_above(soft, resource.getrlimit(which)[1])
         ]
@@ -200,11 +199,11 @@ def _not_carried(node: Node, look: Look) -> list[str]:
             lost.append("its nice value")
         if os.readlink(f"/proc/{pid}/ns/mnt") != os.readlink("/proc/self/ns/mnt"):
             lost.append("its own mounts")
-    return lost + _of_its_group(login.group_of(pid))
+    return lost + _of_its_group(login.control_group_of(pid))
 
 
 def _capabilities(pid: int, kind: str) -> int:
-    found = re.search(rf"^{kind}:\s*(\w+)", heritage.told(pid, "status"), re.MULTILINE)
+    found = re.search(rf"^{kind}:\s*(\w+)", kept_environment.read_proc_file(pid, "status"), re.MULTILINE)
     return int(found[1], 16) if found else 0
 
 
@@ -214,7 +213,7 @@ def _is_above(limit: int, other: int) -> bool:
 
 def _of_its_group(group: str) -> list[str]:
     lost = []
-    for name in ("memory.max", "cpu.max") if group != login.group_of(os.getpid()) else ():
+    for name in ("memory.max", "cpu.max") if group != login.control_group_of(os.getpid()) else ():
         with contextlib.suppress(Refusal):  # it cannot be read
             if (disk.read(f"/sys/fs/cgroup{group}/{name}") or b"")[:1].isdigit():
                 lost.append(f"{name} of its control group")

@@ -22,7 +22,7 @@ _LOGIND = ("org.freedesktop.login1", "/org/freedesktop/login1", "org.freedesktop
 _UNLIMITED = str(2**64 - 1)
 
 
-def group_of(pid: int) -> str:
+def control_group_of(pid: int) -> str:
     """The control group in which systemd counts a process; empty if there is none."""
     try:
         with open(f"/proc/{pid}/cgroup", encoding="utf-8", errors="replace") as file:
@@ -33,25 +33,25 @@ def group_of(pid: int) -> str:
     return groups.get("" if unified else "name=systemd", "")
 
 
-def in_a_login(pid: int) -> bool:
+def is_in_login(pid: int) -> bool:
     """Whether a process belongs to a session of logind."""
-    return bool(_SESSION.search(group_of(pid)))
+    return bool(_SESSION.search(control_group_of(pid)))
 
 
 def ends_at_logout(pid: int) -> bool:
     """Whether logind kills a process when its session ends (logind.conf(5), KillUserProcesses)."""
-    session = _SESSION.search(group_of(pid))
+    session = _SESSION.search(control_group_of(pid))
     said = session and _busctl("get-property", *_LOGIND, "KillUserProcesses", "KillOnlyUsers", "KillExcludeUsers")
     if not session or not said:
         return False
     kills, only, spared = (shlex.split(line)[1:] for line in said.splitlines())
-    user = name_of(int(session[1]))
+    user = user_name(int(session[1]))
     if user in (spared[1:] or ["root"]):
         return False
     return user in only[1:] if only[1:] else kills == ["true"]
 
 
-def name_of(uid: int) -> str:
+def user_name(uid: int) -> str:
     """The name of a user, or the number of one without a name."""
     try:
         return pwd.getpwuid(uid).pw_name
@@ -67,16 +67,16 @@ def _bus() -> list[str] | None:
     if uid == 0:
         return ["--system"]
     bus = f"/run/user/{uid}/bus"
-    lingers = os.path.exists(f"/var/lib/systemd/linger/{name_of(uid)}") and os.path.exists(bus)
+    lingers = os.path.exists(f"/var/lib/systemd/linger/{user_name(uid)}") and os.path.exists(bus)
     return [f"--address=unix:path={bus}"] if lingers else None
 
 
-def can_leave() -> bool:
+def can_leave_login() -> bool:
     """Whether ``leave`` has a place to go to."""
     return _bus() is not None
 
 
-def leave(service: str, pids: list[int]) -> None:
+def leave_login(service: str, pids: list[int]) -> None:
     """Move processes into a new scope of systemd, if that can be done. The scope ends with its last process."""
     bus = _bus()
     if bus is None or not pids:
@@ -90,7 +90,7 @@ def leave(service: str, pids: list[int]) -> None:
     call = ["StartTransientUnit", "ssa(sv)a(sa(sv))", unit, "fail", str(len(properties))]
     if _busctl(*bus, "call", *_SYSTEMD, *call, *(word for one in properties for word in one), "0"):
         deadline = time.monotonic() + _SECONDS
-        while (group := group_of(pids[-1])) and not group.endswith(unit) and time.monotonic() < deadline:
+        while (group := control_group_of(pids[-1])) and not group.endswith(unit) and time.monotonic() < deadline:
             time.sleep(_POLL_SECONDS)
 
 

@@ -21,7 +21,7 @@ _PIPE = 1 << 20
 
 
 def collect(asked: socket.socket) -> tuple[int, int]:
-    """Start the reader, which answers ``so_far`` on ``asked``. Return the descriptor to write to, and its pid."""
+    """Start the reader, which answers ``output_so_far`` on ``asked``. Return its input and its pid."""
     reader, writer = os.pipe()
     os.fchmod(writer, 0o666)  # a script that runs as another user may open /dev/stdout
     pid = os.fork()
@@ -64,12 +64,12 @@ def _read(asked: socket.socket) -> None:
             continue
 
 
-def ends() -> tuple[socket.socket, socket.socket]:
-    """One socket for ``so_far``, and one for ``collect``."""
+def socket_pair() -> tuple[socket.socket, socket.socket]:
+    """One socket for ``output_so_far``, and one for ``collect``."""
     return socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
 
 
-def so_far(asking: socket.socket) -> str:
+def output_so_far(asking: socket.socket) -> str:
     """The last whole lines that were written; empty if the reader is gone."""
     try:
         asking.settimeout(10)

@@ -16,7 +16,7 @@ from typing import NamedTuple
 from ... import masking
 from ...printable import printable
 from ...refusal import Refusal
-from ..commands import environment as heritage
+from ..commands import environment as kept_environment
 from ..files import disk, plain_file
 from ..node import Node
 from ..processes.probe import Look
@@ -32,7 +32,7 @@ _TELLING = re.compile(r"\b(ERROR|FATAL|SEVERE)\b|Caused by|(?<![\w.$])[\w.$]*(Ex
 _NO_SPACE = re.compile(r"No space left on device|Disk quota exceeded")
 
 
-class Told(NamedTuple):
+class Explanation(NamedTuple):
     """The most telling ``line``, which may be empty; all the ``evidence``, in sentences; whether a disk ``is_full``."""
 
     line: str
@@ -46,7 +46,7 @@ class Cause:
     def __init__(self, node: Node, log_path: str):
         self.logs = Logs(node, log_path)
         self._node = node
-        left = heritage.recall(node)
+        left = kept_environment.recall(node)
         self._environments: list[Mapping[str, str]] = [os.environ, left.setting.environment if left else {}]
         self._seen: set[int] = set()
 
@@ -58,7 +58,7 @@ class Cause:
             with contextlib.suppress(Refusal):  # this login may not see it
                 self._environments.append(self._node.processes.environment(pid))
 
-    def tell(self, look: Look, printed: str = "", status: int | None = None) -> Told:
+    def tell(self, probe: Look, printed: str = "", status: int | None = None) -> Explanation:
         """The cause, given what the start command has ``printed`` and its exit ``status``."""
         secrets = self._secrets()
         managers, files = self.logs.of_manager(), self.logs.of_files()
@@ -70,17 +70,17 @@ class Cause:
             hint = "With atlasdb_log_path, the end of its log would stand here."
             evidence.append(f"Nothing new is in {places}." if places else hint)
         texts = [printed, *logged] if status else [*logged, printed]
-        line = _most_telling([_lines(text, secrets) for text in texts], look.running)
-        full = self._full_disk(look)
-        parts = [full, f"exit status {status}" if status and not look.running else "", line]
+        line = _most_telling([_lines(text, secrets) for text in texts], probe.running)
+        full = self._full_disk(probe)
+        parts = [full, f"exit status {status}" if status and not probe.running else "", line]
         evidence = [f"On the node, {full}.", *evidence] if full else evidence
         is_full = bool(full or _NO_SPACE.search(" ".join(evidence)))
-        return Told(short(": ".join(filter(None, parts))), " ".join(evidence), is_full)
+        return Explanation(shorten(": ".join(filter(None, parts))), " ".join(evidence), is_full)
 
-    def _full_disk(self, look: Look) -> str:
+    def _full_disk(self, probe: Look) -> str:
         """The words for a full disk that the service writes to; empty if there is none."""
         node = self._node
-        pid_files = filter(None, (node.service.pid_file, *look.state.pid_files))
+        pid_files = filter(None, (node.service.pid_file, *probe.state.pid_files))
         own = [node.manager.folder] if node.manager.folder != "/" else []
         folders = [*self.logs.folders(), *own, *map(os.path.dirname, pid_files), node.install.folder]
         return next((f"the disk of {one} is full" for one in dict.fromkeys(folders) if plain_file.why_full(one)), "")
@@ -93,10 +93,10 @@ class Cause:
             for path in (beside.path, *glob.glob(glob.escape(beside.kept("")) + "*")):
                 with contextlib.suppress(Refusal):  # then the service has not read it either
                     texts.append((disk.read(path) or b"").decode("utf-8", "replace"))
-        return set().union(*map(masking.secrets_in, texts), *map(masking.secrets_of, self._environments))
+        return set().union(*map(masking.secrets_in, texts), *map(masking.secrets_in_environment, self._environments))
 
 
-def short(text: str) -> str:
+def shorten(text: str) -> str:
     """``text`` for a screen that has one line for it."""
     text = printable(text)
     return text if len(text) <= _SHORT_LENGTH else f"{text[: _SHORT_LENGTH - 3]}..."
@@ -110,7 +110,7 @@ def excerpt(text: str, secrets: set[str]) -> str:
 
 
 def _lines(text: str, secrets: set[str]) -> list[str]:
-    masked = masking.without(_COLOUR.sub("", text), secrets)
+    masked = masking.hide_secrets(_COLOUR.sub("", text), secrets)
     lines = [line.strip() for line in masked.splitlines() if line.strip() and not _FRAME.fullmatch(line)]
     lines = list(dict.fromkeys(reversed(lines)))[::-1]
     shown = lines[-_LINES:]

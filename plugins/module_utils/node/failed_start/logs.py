@@ -91,9 +91,9 @@ class Logs:
         return news
 
     def of_manager(self) -> dict[str, str]:
-        """What is new in the manager's logs, by the words that introduce each."""
+        """What is new in the manager's logs, by the heading of each."""
         since = self.marks.at if self.marks else time.time() - _RECENT_SECONDS
-        return {words: self._unknown(text, since) for words, text in self._node.manager.logs(since).items()}
+        return {heading: self._unknown(text, since) for heading, text in self._node.manager.logs(since).items()}
 
     def _files(self) -> dict[str, os.stat_result]:
         """The regular files at the places, the last written first.

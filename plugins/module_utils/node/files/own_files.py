@@ -15,7 +15,7 @@ from .file_view import FileView
 from .plain_file import unreadable
 
 
-def look_at(node: Node, seen: Look, folders: list[str], required: list[str]) -> dict:
+def probe_own_files(node: Node, seen: Look, folders: list[str], required: list[str]) -> dict:
     """``atlasdb_version``, ``missing_files`` and ``unreadable_files`` of node_info.
 
     The ``folders`` of the jars may be a container's or the host's. While a container is down, the version is the one

@@ -60,8 +60,10 @@ class Watch:
     def _judge(self, placed: _Placed) -> str:
         # A node that never left its embedded timestamps is not harmed by a former file for them.
         stays = (switching.read_record(self._node.install) or {}).get("how") == switching.PUT_BACK
-        stays = stays and not any(_TIMELOCK.intersection(_words(one.content)) for one in self._placed)
-        return judge(placed.content, disk.read(placed.beside.path) or b"", [] if stays else _former(placed.beside))
+        stays = stays and not any(_TIMELOCK.intersection(_describe(one.content)) for one in self._placed)
+        return classify_rewrite(
+            placed.content, disk.read(placed.beside.path) or b"", [] if stays else _former(placed.beside)
+        )
 
     def restore(self) -> None:
         """Put the files there again that the node was to start with. What the start made of them is kept beside."""
@@ -82,22 +84,22 @@ class Watch:
             switching.note(self._node.install, {"rewritten": found})
 
 
-def judge(placed: bytes, now: bytes, former: Iterable[bytes]) -> str:
+def classify_rewrite(placed: bytes, now: bytes, former: Iterable[bytes]) -> str:
     """What a start has made of the file ``placed``. ``former`` are the files that the node had earlier.
 
     A node cannot parse YAML, and a template may spell the same settings otherwise. So this goes by words: a file is
     undone if TimeLock has come or gone, or if it sides with a former file where that differs from the placed one.
     """
-    if _words(placed) == _words(now):
+    if _describe(placed) == _describe(now):
         return SAME
-    wanted, found = set(_words(placed)), set(_words(now))
+    wanted, found = set(_describe(placed)), set(_describe(now))
     if _TIMELOCK.isdisjoint(wanted) != _TIMELOCK.isdisjoint(found):
         return UNDONE
-    differences = (wanted ^ set(_words(text)) for text in former)
+    differences = (wanted ^ set(_describe(text)) for text in former)
     return UNDONE if any(2 * len(words & (wanted ^ found)) > len(words) for words in differences) else CHANGED
 
 
-def _words(text: bytes) -> list[bytes]:
+def _describe(text: bytes) -> list[bytes]:
     return _WORD.findall(_COMMENT.sub(b"", text))
 
 

@@ -86,7 +86,9 @@ class Named(NamedTuple):
         return self.asked_by or Client([self.engine], self.user)
 
 
-def named_by(arguments: list[str], folder: str = "/", variables: Mapping[str, str] | None = None) -> Named | None:
+def target_of_command(
+    arguments: list[str], folder: str = "/", variables: Mapping[str, str] | None = None
+) -> Named | None:
     """What a command line stands for, if it is that of an engine's client, of compose, or of podman's conmon.
 
     It runs in ``folder``, with the environment ``variables``.
@@ -180,18 +182,18 @@ def _nearest(folder: str) -> str:
     return next((one for one in above if any(os.path.exists(f"{one}/{name}") for name in _USUAL_FILES)), folder)
 
 
-def of_process(pid: int, processes: Processes) -> Named | None:
-    """What the process stands for, as ``named_by`` says."""
+def target_of_process(pid: int, processes: Processes) -> Named | None:
+    """What the process stands for, as ``target_of_command`` says."""
     arguments = processes.command_line(pid)
-    named = named_by(arguments)
+    named = target_of_command(arguments)
     if named and named.project:
         with contextlib.suppress(Refusal):  # it is another user's
-            named = named_by(arguments, processes.working_folder(pid), processes.environment(pid))
+            named = target_of_command(arguments, processes.working_folder(pid), processes.environment(pid))
     user = named and processes.user(pid)
     return named._replace(user=str(user["uid"] or "")) if named and user else None
 
 
-def run_by(pids: set[int], processes: Processes) -> Named | None:
+def targets_of_service(pids: set[int], processes: Processes) -> Named | None:
     """What these main processes of a service stand for, by themselves or as shells around the client.
 
     A script may also run containers beside the service, such as its tools. They count only if the command names one.
@@ -199,7 +201,7 @@ def run_by(pids: set[int], processes: Processes) -> Named | None:
     shells = {pid for pid in pids if _is_one_of(_SHELLS, pid, processes)}
     children = {one.pid for one in processes.all().values() if one.parent in shells} if shells else set()
     workers = [pid for pid in sorted((pids | children) - shells) if not _is_one_of(_BYSTANDERS, pid, processes)]
-    clients = [of_process(pid, processes) for pid in workers]
+    clients = [target_of_process(pid, processes) for pid in workers]
     counted = [one for one in clients if one and one.action != ENDS and (one.name or all(clients))]
     return min(counted, key=lambda one: one.action != RUNS, default=None)
 

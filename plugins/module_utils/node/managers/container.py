@@ -58,7 +58,7 @@ class Container(Manager):
         if _ID.fullmatch(self._name):  # clients know it by its name, which also outlasts its removal
             self._call_it(self._found.name if self._found else facts.get("container") or self._name)
         for pid in self._processes.pids():
-            named = command_lines.of_process(pid, self._processes)
+            named = command_lines.target_of_process(pid, self._processes)
             if named is None or not self._is_ours(named):
                 continue
             unit = unit_of(pid, self._processes)

@@ -128,12 +128,12 @@ def members(named: Named) -> list[Member]:
         raise Refusal("probe-blind", found, "Correct atlasdb_service_manager or atlasdb_manager_command.") from None
 
 
-def names(named: Named) -> list[str]:
+def container_names(named: Named) -> list[str]:
     """The containers that a command is about. Raises Refusal probe-blind."""
     return [named.name] if named.name else [one.name for one in members(named)]
 
 
-def unclear(manager: str, named: Named | None) -> list[Slip]:
+def unclear_manager_note(manager: str, named: Named | None) -> list[Slip]:
     """The slip of naming a ``manager`` whose client does not show which container is the service."""
     if named is None or named.name or os.path.basename(named.engine) != "docker":
         return []
@@ -146,7 +146,7 @@ def unclear(manager: str, named: Named | None) -> list[Slip]:
     return [Slip(found, do, is_grave=True)] if len(running) > 1 else []
 
 
-def taken_along(manager: str, others: set[Member], processes: Processes) -> list[Slip]:
+def stops_others_note(manager: str, others: set[Member], processes: Processes) -> list[Slip]:
     """The slip of a ``manager`` whose stop ends ``others`` too. Without its store a service cannot even be put back."""
     running = sorted(one for one in others if one.pid)
     if not running:
@@ -163,7 +163,7 @@ def logs(client: Client, name: str, since: float | None) -> str:
     return client.printed("logs", "--tail", "400", *(["--since", f"{since:.3f}"] if since else []), name)
 
 
-def through(state: State, container: Named | None, processes: Processes) -> State:
+def state_with_container(state: State, container: Named | None, processes: Processes) -> State:
     """The ``state`` of a manager that runs only the client of a ``container``, with that container as the service."""
     if container is None:
         return state

@@ -59,12 +59,12 @@ class Supervisord(Manager):
             coming=self._coming,
             hints={pid: "supervisord" for pid in main if not self._is_its_child(pid)},
         )
-        named = command_lines.run_by(main - set(state.hints), self._processes)
+        named = command_lines.targets_of_service(main - set(state.hints), self._processes)
         self._container = named if named and named.action == command_lines.RUNS else None
-        return engine.through(state, self._container, self._processes)
+        return engine.state_with_container(state, self._container, self._processes)
 
     def slips(self) -> list[Slip]:
-        return engine.unclear(self._name, self._container)
+        return engine.unclear_manager_note(self._name, self._container)
 
     def _is_its_child(self, pid: int) -> bool:
         """Whether the number means the same here: a supervisord in a container counts otherwise."""
@@ -80,7 +80,7 @@ class Supervisord(Manager):
 
     def logs(self, since: float | None) -> dict[str, str]:
         """Without redirect_stderr each stream has a file of its own."""
-        return {words: self._tail(stream) for stream, words in _STREAMS.items()}
+        return {heading: self._tail(stream) for stream, heading in _STREAMS.items()}
 
     def _tail(self, stream: str) -> str:
         text = self._client.printed("tail", f"-{_LOG_BYTES}", self._name, stream)

@@ -113,7 +113,7 @@ class Systemd(Manager):
             # systemd believes a PIDFile that names a process outside the unit.
             hints=dict.fromkeys(main - members, f"The MainPID of {self._unit}") if group else {},
         )
-        state = engine.through(state, self._container(found), self._processes)
+        state = engine.state_with_container(state, self._container(found), self._processes)
         if not active and self._before.get("is_container"):
             state = replace(state, published=state.published or {})
         facts = {"unit": self._unit, "user": self._user, "triggers": triggers, "container": self._wanted}
@@ -125,7 +125,7 @@ class Systemd(Manager):
 
     def _client_of(self, found: dict[str, str]) -> Named | None:
         """What the unit runs by an engine's client. To follow a container's log is not yet to run it."""
-        running = command_lines.run_by({int(found.get("MainPID", 0))} - {0}, self._processes)
+        running = command_lines.targets_of_service({int(found.get("MainPID", 0))} - {0}, self._processes)
         named = running or next(reversed(self._commands(found, "ExecStart")), None)
         if named is None or named.action == command_lines.ENDS:
             return None
@@ -138,7 +138,7 @@ class Systemd(Manager):
         folder = found.get("WorkingDirectory", "").lstrip("!-") or "/"
         variables = dict(one.split("=", 1) for one in _listed(found, "Environment") if "=" in one)
         lines = [line.split() for key in keys for line in _ARGUMENTS.findall(found.get(key, ""))]
-        named = filter(None, (command_lines.named_by(line, folder, variables) for line in lines))
+        named = filter(None, (command_lines.target_of_command(line, folder, variables) for line in lines))
         return [one._replace(user=found.get("User") or self._user, asked_by=self._asked_by) for one in named]
 
     def _container(self, found: dict[str, str]) -> Named | None:
@@ -178,11 +178,11 @@ class Systemd(Manager):
         named = self._client_of(found) if found.get("ActiveState") == "active" else None
         if named is None:
             return []
-        if not self._wanted and (unclear := engine.unclear(self._unit, named)):
+        if not self._wanted and (unclear := engine.unclear_manager_note(self._unit, named)):
             return unclear
-        own = [self._wanted] if self._wanted else engine.names(named)
+        own = [self._wanted] if self._wanted else engine.container_names(named)
         stopped = {one for command in (named, *self._commands(found, *_AT_STOP)) for one in engine.members(command)}
-        return engine.taken_along(self._unit, {one for one in stopped if one.name not in own}, self._processes)
+        return engine.stops_others_note(self._unit, {one for one in stopped if one.name not in own}, self._processes)
 
     def after_stop(self) -> dict:
         # An older systemd omits the properties that it does not know.
@@ -244,7 +244,7 @@ class Systemd(Manager):
             found = self._show()
             # A client that has detached passes nothing on to the journal.
             if found.get("SubState") == "exited" and (named := self._container(found)):
-                for name in engine.names(named)[:1]:
+                for name in engine.container_names(named)[:1]:
                     logs[f"The container {name} has printed"] = engine.logs(named.client(), name, since)
         return logs
 
@@ -287,7 +287,7 @@ class Systemd(Manager):
 def unit_of(pid: int, processes: Processes) -> tuple[str, str] | None:
     """The service unit of a process, and the user whose systemd has it: empty for the system's."""
     found = next(filter(None, map(_GROUP.search, processes.cgroups(pid))), None)
-    return (found[2], login.name_of(int(found[1])) if found[1] else "") if found else None
+    return (found[2], login.user_name(int(found[1])) if found[1] else "") if found else None
 
 
 def _listed(found: dict[str, str], name: str) -> list[str]:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Tries a login by the way that a node takes to PostgreSQL: past its poolers, and the rules for its address."""
+"""Tries a login by the route that a node takes to PostgreSQL: past its poolers, and the rules for its address."""
 
 from __future__ import annotations
 

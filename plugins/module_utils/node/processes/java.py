@@ -78,8 +78,8 @@ def java_options(processes: Processes, pids: list[int]) -> list[str]:
 _DETOUR = re.compile(r"(https?\.p|socksP)roxyHost|java\.net\.useSystemProxies|jdk\.net\.hosts\.file|sun\.net\.spi\.")
 
 
-def detours(processes: Processes, pids: list[int]) -> list[str]:
-    """The names of the options by which ``pids`` may take another way to a server than other programs do."""
+def routing_options(processes: Processes, pids: list[int]) -> list[str]:
+    """The names of the options by which ``pids`` may take another route to a server than other programs do."""
     return sorted({name for pid in pids for name in _options_of(processes, pid) if _DETOUR.match(name)})
 
 

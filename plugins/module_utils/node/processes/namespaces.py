@@ -58,7 +58,7 @@ def _resolve_as_here(libc: Any) -> None:
         libc["__res_init"]()
 
 
-def name_of(descriptor: int) -> str:
+def path_of_descriptor(descriptor: int) -> str:
     """A path for an open file. Where /proc is a container's and lacks us, this changes the working directory."""
     if os.path.exists("/proc/self/fd"):
         return f"/proc/self/fd/{descriptor}"

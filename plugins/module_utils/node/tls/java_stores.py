@@ -4,7 +4,7 @@
 
 """The two binary formats of Java's stores, as far as they can be read without a cipher.
 
-Starting a JVM takes longer than the rest of a node's look, and no library for them is on every node. Sources:
+Starting a JVM takes longer than the rest of a node's probe, and no library for them is on every node. Sources:
 sun.security.provider.JavaKeyStore and KeyProtector, sun.security.pkcs12.PKCS12KeyStore, and RFC 7292.
 """
 

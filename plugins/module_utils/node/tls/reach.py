@@ -34,13 +34,13 @@ ROUTE_CODE, TLS_CODE = "timelock-unreachable", "timelock-tls"
 CONNECT_SECONDS = 3
 """The client itself waits for half a second."""
 _SERVER_SECONDS = 8
-_LOOK_SECONDS = 40
+_PROBE_SECONDS = 40
 
 _REJECTED = re.compile(r"ALERT_(CERTIFICATE_\w+|BAD_CERTIFICATE|UNKNOWN_CA)")
 _PUBLIC_POLICY = re.compile(rb"\x06[\x05\x06]\x67\x81\x0c\x01")
 """A policy of the CA/Browser Forum (2.23.140.1), which a public authority must name in a server's certificate."""
 
-_OPEN_THE_WAY = "Let the node resolve and reach these addresses, or correct timelock_server_urls."
+_OPEN_THE_ROUTE = "Let the node resolve and reach these addresses, or correct timelock_server_urls."
 
 
 def reach(place: Place, servers: list[str], settings: dict[str, str], connect: bool) -> dict:
@@ -50,7 +50,7 @@ def reach(place: Place, servers: list[str], settings: dict[str, str], connect: b
     codecs.lookup("utf-16-be")
     ssl.cert_time_to_seconds("Jan  1 00:00:00 2000 GMT")
     try:
-        return run_in(place, lambda: _look(place, servers, settings, connect), _LOOK_SECONDS)
+        return run_in(place, lambda: _probe(place, servers, settings, connect), _PROBE_SECONDS)
     except OutOfReach as error:
         unchecked = Finding(
             UNCHECKED, ROUTE_CODE, f"the trust store, the key store and the route to TimeLock, since {error}"
@@ -58,14 +58,16 @@ def reach(place: Place, servers: list[str], settings: dict[str, str], connect: b
         return {"findings": [unchecked._asdict()], "servers": {}}
 
 
-def _look(place: Place, servers: list[str], settings: dict[str, str], connect: bool) -> dict:
+def _probe(place: Place, servers: list[str], settings: dict[str, str], connect: bool) -> dict:
     read = read_stores(settings, place)
     findings, trust, client = read.findings, read.trust, None
     if trust is not None and any(url.startswith("https:") for url in servers):
         try:
             client = _Client(trust, read.keys)
         except OSError as error:
-            findings.append(Finding(UNCHECKED, STORE_CODE, f"the handshake: OpenSSL says {_words(error)} of a store"))
+            findings.append(
+                Finding(UNCHECKED, STORE_CODE, f"the handshake: OpenSSL says {_describe(error)} of a store")
+            )
         if trust.hides and not connect:
             findings.append(Finding(MAY_FAIL, STORE_CODE, trust.lacks, trust.do))
     tried = _all_at_once(servers, client) if connect else {}
@@ -77,7 +79,7 @@ def _look(place: Place, servers: list[str], settings: dict[str, str], connect: b
 
 def _all_at_once(servers: list[str], client: _Client | None) -> dict[str, Finding | None]:
     """What is wrong with each server. Nothing can interrupt a resolver, so a thread that waits for one is left."""
-    late = Finding(MAY_FAIL, ROUTE_CODE, f"no name or no answer within {_SERVER_SECONDS} s", _OPEN_THE_WAY)
+    late = Finding(MAY_FAIL, ROUTE_CODE, f"no name or no answer within {_SERVER_SECONDS} s", _OPEN_THE_ROUTE)
     found: dict[str, Finding | None] = dict.fromkeys(servers, late)
 
     def note(url: str) -> None:
@@ -102,10 +104,10 @@ def _try(server: SplitResult, client: _Client | None) -> Finding | None:
             return client.greet(server)
         _connected(server).close()
     except _NoRoute as error:
-        return Finding(FAILS, ROUTE_CODE, str(error), _OPEN_THE_WAY)
+        return Finding(FAILS, ROUTE_CODE, str(error), _OPEN_THE_ROUTE)
     except (OSError, ValueError) as error:
         do = "Look at the server's log: it may want a client certificate, or another version of TLS."
-        return Finding(MAY_FAIL, TLS_CODE, f"the handshake did not end well ({_words(error)})", do)
+        return Finding(MAY_FAIL, TLS_CODE, f"the handshake did not end well ({_describe(error)})", do)
     return None
 
 
@@ -114,13 +116,13 @@ def _connected(server: SplitResult) -> socket.socket:
         port = server.port or (443 if server.scheme == "https" else 80)
         return socket.create_connection((server.hostname, port), CONNECT_SECONDS)
     except (socket.gaierror, ValueError) as error:
-        raise _NoRoute(f"the name does not resolve ({_words(error)})") from None
+        raise _NoRoute(f"the name does not resolve ({_describe(error)})") from None
     except OSError as error:
         why = f"({error.strerror})" if error.strerror else f"within {CONNECT_SECONDS} s"
         raise _NoRoute(f"no connection {why}") from None
 
 
-def _words(error: Exception) -> str:
+def _describe(error: Exception) -> str:
     said = (getattr(error, name, None) for name in ("verify_message", "reason", "strerror"))
     return str(next(filter(None, said), error))
 
@@ -199,7 +201,7 @@ def _context(trusted: bytes, key: str) -> ssl.SSLContext:
         with open(os.memfd_create("key"), "w", encoding="ascii") as file:
             file.write(key)
             file.flush()
-            context.load_cert_chain(namespaces.name_of(file.fileno()))
+            context.load_cert_chain(namespaces.path_of_descriptor(file.fileno()))
     return context
 
 

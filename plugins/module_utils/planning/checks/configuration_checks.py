@@ -11,7 +11,7 @@ from ...client_config.reading import LEADER
 from ...refusal import Refusal
 from ...timelock.servers import in_common, in_order
 from ..facts import HELD, MIGRATE, REVERSE, TIMELOCK, Course, Node, Record, Service
-from .first_start import corrected, has_served
+from .first_start import corrected_nodes, has_served
 
 _OF_ALL = ("namespace", "store", "kvs")
 """The keys that all nodes of a service share, even while some are on TimeLock already and others are held."""
@@ -22,7 +22,7 @@ GIVE_IT_THEIRS = (
 )
 
 
-def disagreement(service: Service, _course: Course) -> list:
+def check_nodes_agree(service: Service, _course: Course) -> list:
     """Refusals if the nodes' configurations do not describe the same service."""
     # other_timelock judges the lists of an unfinished run.
     return differences(service.read, ("timelock_servers",) if service.record.unfinished else ())
@@ -55,7 +55,7 @@ _OF_ONE_SERVICE = (
 )
 
 
-def harmless_keys(service: Service, _course: Course) -> list:
+def note_harmless_keys(service: Service, _course: Course) -> list:
     """Notes on keys that pass only because atlasdb_config_harmless_keys names them, or that cannot matter."""
     remarks = dict.fromkeys(remark.rstrip(".") for node in service.read for remark in node.config.get("remarks", []))
     found: dict = {}
@@ -69,8 +69,8 @@ def harmless_keys(service: Service, _course: Course) -> list:
     ] + list(remarks)
 
 
-def leaders_are_nodes(service: Service, course: Course) -> list:
-    """A refusal if a leader block names more nodes than the inventory: the block of now, or that of the way back.
+def check_leaders_are_nodes(service: Service, course: Course) -> list:
+    """A refusal if a leader block names more nodes than the inventory: the block of now, or that of the rollback.
 
     If the list of leaders is a placeholder, only its quorum can be compared. The operator can accept with a reason.
     """
@@ -99,14 +99,14 @@ def _leaders(node: Node, course: Course) -> int | None:
     return node.config.get("leaders_back") if course.todo == REVERSE else None
 
 
-def other_timelock(service: Service, _course: Course) -> list:
+def check_same_timelock(service: Service, _course: Course) -> list:
     """Refusals for nodes whose TimeLock servers differ from the inventory's.
 
     An unfinished run goes on with another list of the same cluster, since no other playbook takes the service until it
     has ended.
     """
     found: list = []
-    lost, rewritten = service.request.timelock_is_lost, [node.name for node in corrected(service)]
+    lost, rewritten = service.request.timelock_is_lost, [node.name for node in corrected_nodes(service)]
     for node, used, named in lists_of_servers(service):
         one_cluster = in_common(used, named)
         if in_order(used) == in_order(named) or (node.name in rewritten and (one_cluster or not has_served(service))):
@@ -144,14 +144,14 @@ def lists_of_servers(service: Service) -> list:
         (
             node,
             (node.config["timelock"] or {}).get("servers", []),
-            node.look.get("servers") or list(service.request.servers),
+            node.facts.get("servers") or list(service.request.servers),
         )
         for node in service.read
         if node.own_mode == TIMELOCK
     ]
 
 
-def namespace_on_record(service: Service, _course: Course) -> list:
+def check_namespace_on_record(service: Service, _course: Course) -> list:
     """Refusals for nodes whose namespace differs from the recorded one, unless a run is unfinished."""
     if service.record.unfinished:
         return []

@@ -16,8 +16,8 @@ from typing import Mapping
 
 from ...identity import same_kvs
 from ...refusal import Refusal
-from ...stores.clients.messages import like_nodes
-from ...stores.session_names import words
+from ...stores.clients.messages import named_like_nodes
+from ...stores.session_names import describe_sessions
 from ..facts import TIMELOCK, Course, Service
 
 _KNOWN = (
@@ -182,7 +182,7 @@ def _from_the_nodes(service: Service, new: str) -> list:
     """A refusal unless the ``new`` login arrives in the service's database as itself, from each node that tried it."""
     place = {key: service.store["identity"].get(key) for key in ("system_identifier", "database_oid")}
     for node in service.nodes:
-        tried = node.look.get("login_tried") or {"denied": [], "sessions": []}
+        tried = node.facts.get("login_tried") or {"denied": [], "sessions": []}
         if tried["denied"]:
             found = f"The new login {new} cannot log in from {node.name}. {'; '.join(tried['denied'])}."
             return [Refusal("fence-login", found, _LET_IT_IN)]
@@ -205,7 +205,7 @@ def _from_the_nodes(service: Service, new: str) -> list:
 
 def _untried(service: Service, new: str) -> list:
     """Notes on the nodes that could not try the ``new`` login."""
-    trials = {node.name: node.look.get("login_tried") for node in service.nodes}
+    trials = {node.name: node.facts.get("login_tried") for node in service.nodes}
     return [
         f"not checked: whether {new} gets in from {name}: {'; '.join(tried['untried'])}"
         for name, tried in trials.items()
@@ -245,11 +245,13 @@ def _announced(service: Service, look: Mapping) -> list:
     sessions = [one for one in service.store.get("sessions") or [] if one["user"] == look["old"]]
     others = [one for one in sessions if f"{one['address']}:{one['port']}" not in own]
     if service.store.get("shown"):
-        theirs = like_nodes(others, service.store["view"]["names"])
+        theirs = named_like_nodes(others, service.store["view"]["names"])
         others = [one for one in others if one["application"] and one not in theirs]
     said = [f"fence: {look['old']} will be shut out, and {look['new']} stand in its place"]
     said += _untried(service, look["new"])
-    return said + ([f"the fence will cut off sessions that are of no node: {words(others)}"] if others else [])
+    return said + (
+        [f"the fence will cut off sessions that are of no node: {describe_sessions(others)}"] if others else []
+    )
 
 
 def _weakened(look: Mapping, fence: Mapping | None) -> list:

@@ -36,34 +36,34 @@ def _is_above_bound(service: Service, number: int | str) -> bool:
     return bound is not None and int(number) > bound
 
 
-def stranded(service: Service) -> list[Node]:
+def stranded_nodes(service: Service) -> list[Node]:
     """The nodes that still have the file which the unfinished migration gave them, and do not serve with it."""
     unfinished = service.request.direction == MIGRATE and service.record.began == MIGRATE
     if not unfinished or _has_ended(service) or not (service.invalidated or service.record.client_may_migrate):
         return []
     served = has_served(service)
-    switched = [node for node in service.read if node.look.get("anew")]
+    switched = [node for node in service.read if node.facts.get("anew")]
     return [node for node in switched if node.mode == HELD or not (served and node.serves)]
 
 
-def corrected(service: Service) -> list[Node]:
+def corrected_nodes(service: Service) -> list[Node]:
     """The stranded nodes for which the inventory now gives other files."""
-    return [node for node in stranded(service) if node.look["anew"]["changed"]]
+    return [node for node in stranded_nodes(service) if node.facts["anew"]["changed"]]
 
 
-def to_restart(service: Service) -> list[str]:
+def nodes_to_restart(service: Service) -> list[str]:
     """The stranded nodes that are stopped again: they get other files, or their start hangs."""
-    hanging = [node for node in stranded(service) if node.running and not node.may_be_starting]
-    return [node.name for node in (*corrected(service), *hanging)]
+    hanging = [node for node in stranded_nodes(service) if node.running and not node.may_be_starting]
+    return [node.name for node in (*corrected_nodes(service), *hanging)]
 
 
-def new_files(service: Service, _course: Course) -> list[Refusal | str]:
+def check_new_files(service: Service, _course: Course) -> list[Refusal | str]:
     """Why a stranded node cannot get its files anew, and a note on those that get other ones."""
     found: list[Refusal | str] = [
         Refusal(one["code"], f"{node.name}: {one['found']}", one.get("do"))
-        for node in stranded(service)
-        for one in node.look["anew"]["problems"]
+        for node in stranded_nodes(service)
+        for one in node.facts["anew"]["problems"]
     ]
-    if names := ", ".join(node.name for node in corrected(service)):
+    if names := ", ".join(node.name for node in corrected_nodes(service)):
         found.append(f"{names}: switched to TimeLock and not serving. The run writes what the inventory says now")
     return found

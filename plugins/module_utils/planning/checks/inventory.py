@@ -17,7 +17,7 @@ from ...proofs import REASONS, require_reason
 from ...refusal import Refusal
 from ...timelock.servers import in_order
 from ..facts import RENAME, REVERSE, TIMELOCK, config_of
-from .version_checks import unsafe_server
+from .version_checks import check_server_is_safe
 
 
 def services_of(nodes: list) -> dict:
@@ -33,7 +33,7 @@ def whole_fleet(nodes: list, servers: list, server_version: str | None = None) -
     """Refusals that belong to no single service; ``server_version`` is TimeLock's, where it is declared."""
     refusals = []
     if server_version:
-        refusals += unsafe_server(server_version)
+        refusals += check_server_is_safe(server_version)
     if not nodes:
         refusals.append(
             Refusal(

@@ -26,7 +26,7 @@ MISPLACED = "bound-manual-backup"
 DO = "Start nothing. If no client ever ran on TimeLock, repair.yml does the rest of what was begun by hand."
 
 
-def repair_of(service: Service) -> str | None:
+def needed_repair(service: Service) -> str | None:
     """The repair needed: BACKUP, REST or None. An unfinished repair keeps its recorded kind.
 
     A service does not count as half migrated if a run has brought it to TimeLock and no later run took it back. Nor
@@ -47,29 +47,29 @@ def repair_of(service: Service) -> str | None:
     return REST if not switched and service.no_run_switched else None
 
 
-def repairing(service: Service) -> str | None:
+def requested_repair(service: Service) -> str | None:
     """The repair needed, if the operator asked for a repair."""
-    return repair_of(service) if service.request.repair else None
+    return needed_repair(service) if service.request.repair else None
 
 
-def manual_migration(service: Service, _course: Course) -> list:
+def check_manual_migration(service: Service, _course: Course) -> list:
     """A note on what was done by hand, and refusals if a repair cannot prove that all nodes are gone.
 
     Only a probe that has seen a node can prove it gone, and no probe sees a node that cannot start.
     """
     if service.state is None or not service.whole:
         return []
-    repair = repair_of(service)
+    repair = needed_repair(service)
     explained = _explained(service, repair)
-    # During a way back or a rename, repair.yml repairs nothing, and the refusal says what to do instead.
+    # During a rollback or a rename, repair.yml repairs nothing, and the refusal says what to do instead.
     found: list = [explained] if explained and service.record.began not in (REVERSE, RENAME) else []
     anew = repair == REST and not service.record.unfinished
-    if anew or (repairing(service) == BACKUP and service.store["code"] == MISPLACED):
-        found += not_seen_before(service, [node.name for node in service.nodes if not node.running])
+    if anew or (requested_repair(service) == BACKUP and service.store["code"] == MISPLACED):
+        found += refuse_unseen_nodes(service, [node.name for node in service.nodes if not node.running])
     return found
 
 
-def not_seen_before(service: Service, names: list) -> list:
+def refuse_unseen_nodes(service: Service, names: list) -> list:
     """A refusal for the stopped nodes ``names``: no probe has seen them run, so none can prove them gone."""
     if not names:
         return []

@@ -11,11 +11,11 @@ from typing import Callable
 from ...bound import ACTIVE
 from ...node.files.hold import GIVE_BACK
 from ...refusal import Refusal
-from ..ansible_errors import do_for
+from ..ansible_errors import advice_for
 from ..facts import EMBEDDED_MODES, HELD, MIGRATE, RENAME, REVERSE, TIMELOCK, Course, Node, Service
-from ..sessions.visibility import blind, sessions_seen
-from .manual_migration import not_seen_before
-from .record_checks import unfinished_other_way
+from ..sessions.visibility import nodes_without_session, sessions_seen
+from .manual_migration import refuse_unseen_nodes
+from .record_checks import check_no_other_procedure
 
 DOWN = "node-unhealthy-before"
 """The code for a node that was not seen to serve."""
@@ -24,20 +24,20 @@ _OF_A_MIGRATION = {REVERSE: ("config-template", "config-tls-missing"), RENAME: (
 """The problems with a node's new file for TimeLock that do not matter to another procedure."""
 
 
-def not_ready(service: Service, course: Course, sound: bool) -> list:
+def check_nodes_ready(service: Service, course: Course, sound: bool) -> list:
     """Refusals for nodes that cannot take part.
 
     ``sound`` says whether the store was read and is in order. If not, no refusal advises starting a node.
     """
     found = []
     for node in service.nodes:
-        if not node.look or node.look.get("unreachable") or node.look.get("failed"):
+        if not node.facts or node.facts.get("unreachable") or node.facts.get("failed"):
             found.append(_unread(node))
             continue
         objected = _objected(node, course)
         # Why a file is not on the host says more than that it is not.
         beside_the_point = ("config-missing",) * bool(objected) + _OF_A_MIGRATION.get(service.request.direction, ())
-        problems = [one for one in node.look["problems"] if one["code"] not in beside_the_point]
+        problems = [one for one in node.facts["problems"] if one["code"] not in beside_the_point]
         found += [Refusal(one["code"], f"{node.name}: {one['found']}", one.get("do")) for one in problems] + objected
         if node.config:
             found += [] if objected else _unseen(service, node, course, sound)
@@ -54,7 +54,7 @@ def _objected(node: Node, course: Course) -> list:
     return [Refusal(one["code"], f"{node.name}: {one['found']}", one["do"]) for one in grave]
 
 
-def slips(nodes: list) -> list:
+def note_inventory_slips(nodes: list) -> list:
     """Notes on what looks wrong in the inventory of ``nodes``, and may work all the same."""
     objections = [
         f"{node.name}: {one['found']} {one['do'].rstrip('.')}"
@@ -77,14 +77,14 @@ _WHICH_FILE = "Name the file that the service reads in atlasdb_config_path or at
 
 def _unread(node: Node) -> Refusal:
     """The refusal that explains why ``node`` was not inspected."""
-    look = node.look
-    if not look:
+    facts = node.facts
+    if not facts:
         return Refusal("node-unreachable", f"{node.name} was not looked at: this run leaves it out.", _LIMIT)
-    if look.get("code"):
-        return Refusal(look["code"], f"{node.name}: {look['found']}", look["do"])
-    said = look.get("msg", "no reason given").rstrip(".")
-    what = "cannot be reached" if look.get("unreachable") else "could not be looked at"
-    return Refusal("node-unreachable", f"{node.name} {what}: {said}.", do_for(look))
+    if facts.get("code"):
+        return Refusal(facts["code"], f"{node.name}: {facts['found']}", facts["do"])
+    said = facts.get("msg", "no reason given").rstrip(".")
+    what = "cannot be reached" if facts.get("unreachable") else "could not be looked at"
+    return Refusal("node-unreachable", f"{node.name} {what}: {said}.", advice_for(facts))
 
 
 _LIMIT = "Run it with all nodes of the service: without --limit, or with the service's group there."
@@ -105,7 +105,7 @@ def _unseen(service: Service, node: Node, course: Course, sound: bool) -> list:
     if _is_starting(service, node):
         found = f"{node.name} is still starting: its process began {node.up_for:.0f} s ago, and does not serve yet."
         return [Refusal(DOWN, found, "Wait until it serves, then run the playbook again.")]
-    state, ports = node.probe["manager_state"], node.look["ports"]
+    state, ports = node.probe["manager_state"], node.facts["ports"]
     silent = [str(port) for port in ports if port not in node.process.listening_own]
     if node.serves_unseen:
         return [_serves_unseen(node)]
@@ -122,11 +122,11 @@ def _unseen(service: Service, node: Node, course: Course, sound: bool) -> list:
     return []
 
 
-def never_seen(service: Service, course: Course) -> list:
+def check_down_nodes_were_seen(service: Service, course: Course) -> list:
     """A refusal for nodes that are down, if no run has seen them before. The run could not prove them gone."""
     if service.must_be_healthy or service.request.rehearsal or not service.whole or "sessions" not in service.store:
         return []
-    if unfinished_other_way(service):
+    if check_no_other_procedure(service):
         return []
     # Only the effect on the bound asks for these proofs. A client's own migration has a stricter check.
     to_invalidate = service.state == ACTIVE and not service.record.client_may_migrate
@@ -134,10 +134,10 @@ def never_seen(service: Service, course: Course) -> list:
         return []
     seen = sessions_seen(service)
     down = [node for node in service.nodes if node.name in course.stop and node.mode != HELD and node.is_down]
-    return not_seen_before(service, [node.name for node in down if not (node.was_seen and node.name in seen)])
+    return refuse_unseen_nodes(service, [node.name for node in down if not (node.was_seen and node.name in seen)])
 
 
-def serving_unseen(service: Service, _course: Course) -> list:
+def check_no_node_serves_unseen(service: Service, _course: Course) -> list:
     """Refusals for nodes that would be taken for down, and be started a second time."""
     return [_serves_unseen(node) for node in service.read if node.serves_unseen]
 
@@ -151,8 +151,8 @@ def _is_starting(service: Service, node: Node) -> bool:
     """Whether ``node`` started a moment ago, and is not yet seen to serve."""
     if not node.may_be_starting:
         return False
-    closed = set(node.look["ports"]) - set(node.process.listening_own)
-    return bool(closed) or node.healthy is False or node.name in blind(service)
+    closed = set(node.facts["ports"]) - set(node.process.listening_own)
+    return bool(closed) or node.healthy is False or node.name in nodes_without_session(service)
 
 
 def _suspended(node: Node) -> Refusal:
@@ -193,7 +193,7 @@ _TAKE_IT_TO_TIMELOCK = (
 )
 
 
-def waiting_to_be_held(service: Service, _course: Course) -> list:
+def note_undone_holds(service: Service, _course: Course) -> list:
     """A note on held nodes that have their original file again. The next run holds them again, and stops them."""
     held = [node for node in service.nodes if node.mode == HELD]
     names = [node.name for node in held if not node.probe["hold_intact"] and node.probe["hold_undone"]]
@@ -203,7 +203,7 @@ def waiting_to_be_held(service: Service, _course: Course) -> list:
     return [f"{found} holds it again, and stops it if it runs"]
 
 
-def not_yet_down(service: Service) -> list:
+def note_held_but_running(service: Service) -> list:
     """Notes on held nodes whose process has not ended: nothing starts them again once it has."""
     notes = []
     for node in service.nodes:
@@ -217,7 +217,7 @@ def not_yet_down(service: Service) -> list:
     return notes
 
 
-def stopped_along(nodes: list) -> list:
+def note_stopped_along(nodes: list) -> list:
     """Notes on the other services that stop with these ``nodes``, and stay down."""
     return [
         f"{unit} stops with the service on {names}, and does not start again by itself: have"
@@ -226,7 +226,7 @@ def stopped_along(nodes: list) -> list:
     ]
 
 
-def not_carried(nodes: list) -> list:
+def note_lost_settings(nodes: list) -> list:
     """Notes on what the processes of these ``nodes`` have, and the next ones may lack."""
     return [
         f"on {names} the service comes back without {what}, unless its start command sees to that"
@@ -234,11 +234,11 @@ def not_carried(nodes: list) -> list:
     ]
 
 
-def unseen_tasks(nodes: list) -> list:
+def note_unchecked_includes(nodes: list) -> list:
     """Notes on includes in the task files of these ``nodes`` that could not be checked."""
     return [
         f"{include}, which only the run can name on {names}: whether Ansible can load it was not looked at"
-        for include, names in _where(nodes, lambda node: node.look.get("unseen_tasks", []))
+        for include, names in _where(nodes, lambda node: node.facts.get("unseen_tasks", []))
     ]
 
 

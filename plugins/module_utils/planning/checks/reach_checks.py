@@ -18,7 +18,7 @@ NOT_CHECKED = "not checked: "
 _SAY_SO = "If a proxy or a hook opens the route, say so in timelock_reach_unchecked: it is then not checked."
 
 
-def nodes_get_through(service: Service, course: Course) -> list[Refusal | str]:
+def check_nodes_reach_timelock(service: Service, course: Course) -> list[Refusal | str]:
     """Refusals for nodes whose start is sure to fail. Notes on those whose start may fail, or was not checked."""
     if course.todo in (NOTHING, LEFT_ALONE):
         return []
@@ -40,7 +40,7 @@ def _told(finding: Finding, nodes: str) -> Refusal | str:
 
 
 def _findings(node: Node, service: Service) -> list[Finding]:
-    reach = node.look.get("reach")
+    reach = node.facts.get("reach")
     if not reach:
         return []
     of_stores = [_for_its_client(Finding(**one), node) for one in reach["findings"]]

@@ -11,7 +11,7 @@ import re
 from ...identity import later_identity
 from ...node.files.epoch import SERVER_LIST
 from ...refusal import Refusal
-from ..facts import HELD, MIGRATE, RENAME, REVERSE, Course, Service, accepted
+from ..facts import HELD, MIGRATE, RENAME, REVERSE, Course, Service, note_accepted
 from .configuration_checks import GIVE_IT_THEIRS
 
 _UNFINISHED = {
@@ -21,7 +21,7 @@ _UNFINISHED = {
 }
 
 
-def of_another_way(began: str | None, direction: str, name: str) -> Refusal | None:
+def refuse_other_procedure(began: str | None, direction: str, name: str) -> Refusal | None:
     """The refusal of a run in ``direction`` while an unfinished run ``began`` in another direction.
 
     An unfinished migration may be reversed.
@@ -32,7 +32,7 @@ def of_another_way(began: str | None, direction: str, name: str) -> Refusal | No
     return Refusal(code, f"{found.format(name)}, and did not end.", do)
 
 
-def unfinished_other_way(service: Service) -> Refusal | None:
+def check_no_other_procedure(service: Service) -> Refusal | None:
     """A refusal if a run of another playbook, or a rename to another namespace, is unfinished."""
     record, request = service.record, service.request
     if request.direction == RENAME and record.began == RENAME:
@@ -40,13 +40,13 @@ def unfinished_other_way(service: Service) -> Refusal | None:
             return None
         found = f"A rename of {service.name} to {record.get('rename_to')} began, and did not end: end that first."
         return Refusal("rename-unfinished", found)
-    wrong = of_another_way(record.began, request.direction, service.name)
+    wrong = refuse_other_procedure(record.began, request.direction, service.name)
     if wrong and request.timelock_is_lost:
-        return Refusal(wrong.code, wrong.found, after_a_loss(service))
+        return Refusal(wrong.code, wrong.found, advice_after_lost_rename(service))
     return wrong
 
 
-def after_a_loss(service: Service) -> str | None:
+def advice_after_lost_rename(service: Service) -> str | None:
     """The advice if TimeLock was lost during a rename."""
     if service.record.began != RENAME:
         return None
@@ -59,7 +59,7 @@ def after_a_loss(service: Service) -> str | None:
     )
 
 
-def locked(service: Service, _course: Course) -> list:
+def check_not_locked(service: Service, _course: Course) -> list:
     """A refusal while another run holds the service."""
     holder = service.holder
     if holder is None:
@@ -71,25 +71,25 @@ def locked(service: Service, _course: Course) -> list:
     return [Refusal("operator-locked", found)]
 
 
-def same_store(service: Service, course: Course) -> list:
+def check_same_store(service: Service, course: Course) -> list:
     """Refusals where the store is not the one that runs have used, or has forgotten them.
 
     The operator can accept the store by declaring that it has lost nothing.
     """
     if service.state is None:
         return []
-    found = [] if course.held else held_by_no_run(service)
-    refusal = _other_store(service) or forgotten_runs(service)
+    found = [] if course.held else check_holds_have_a_run(service)
+    refusal = _other_store(service) or check_record_knows_runs(service)
     reason = service.request.accept_identity
     if refusal and reason:
-        return [*found, accepted(reason, refusal)]
+        return [*found, note_accepted(reason, refusal)]
     if refusal and service.done:
         return [*found, refusal.found]
     said = refusal and refusal.code in [one.code for one in found]
     return [*found, refusal] if refusal and not said else found
 
 
-def held_by_no_run(service: Service) -> list:
+def check_holds_have_a_run(service: Service) -> list:
     """Refusals for held nodes that no unfinished run would resume.
 
     A node held by the recorded run, or an earlier one, was missing when that run ended.
@@ -121,7 +121,7 @@ def _other_store(service: Service) -> Refusal | None:
     return None
 
 
-def forgotten_runs(service: Service) -> Refusal | None:
+def check_record_knows_runs(service: Service) -> Refusal | None:
     """A refusal where a node has obeyed a run that the record does not know.
 
     The record has lost writes or was restored from an older copy of the store, and the same may be true of the bound.
@@ -139,7 +139,7 @@ def forgotten_runs(service: Service) -> Refusal | None:
     return Refusal("kvs-identity", found)
 
 
-def same_group(service: Service, _course: Course) -> list:
+def check_same_nodes(service: Service, _course: Course) -> list:
     """A refusal where an unfinished run knows other nodes than the inventory.
 
     Nodes may be missing once the run has invalidated the store: all were down by then, and a returning node cannot
@@ -165,7 +165,7 @@ def same_group(service: Service, _course: Course) -> list:
             f"{', '.join(gone)}: on record, and not in the group any more. Should it come back, it must not start "
             "before its configuration is that of the others"
         )
-        return [accepted(reason, Refusal("inventory-changed", found))]
+        return [note_accepted(reason, Refusal("inventory-changed", found))]
     found = (
         f"The unfinished run began with {', '.join(before)}. The service's group in the inventory now has"
         f" {', '.join(now)}."

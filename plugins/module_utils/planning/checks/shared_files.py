@@ -15,7 +15,7 @@ from collections.abc import Mapping, Sequence
 from ..facts import config_of
 
 
-def sharing(services: Mapping[str, list]) -> dict[str, dict]:
+def shared_file_facts(services: Mapping[str, list]) -> dict[str, dict]:
     """The keys of each service's plan that tell of shared files. ``services`` are their nodes by name.
 
     ``shares_with``: the services with another block in a runtime file of its nodes. ``own_digests``: as ``digests``,
@@ -40,7 +40,7 @@ def sharing(services: Mapping[str, list]) -> dict[str, dict]:
     }
 
 
-def apart(plans: Mapping[str, Mapping], sizes: Sequence[int]) -> list[list[str]]:
+def rounds_without_shared_files(plans: Mapping[str, Mapping], sizes: Sequence[int]) -> list[list[str]]:
     """The names of ``plans`` in rounds of these ``sizes``, of which the last holds for all later ones.
 
     A service that shares a file with one of its round waits for a later round.

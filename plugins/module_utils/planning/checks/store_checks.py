@@ -11,31 +11,31 @@ from ...printable import printable
 from ...refusal import Refusal
 from ...stores.interface import THE_STORE, WAY_BACK, Finding
 from ..facts import MIGRATE, RENAME, REVERSE, Course, Service
-from .manual_migration import MISPLACED, repairing
+from .manual_migration import MISPLACED, requested_repair
 from .numbers import contradiction
-from .record_checks import unfinished_other_way
+from .record_checks import check_no_other_procedure
 
 
-def unreadable(service: Service, _course: Course) -> list:
+def check_store_was_read(service: Service, _course: Course) -> list:
     """Why the store could not be read."""
     return [service.store["refusal"]] if "refusal" in service.store else []
 
 
-def usable(service: Service, _course: Course) -> list:
+def check_store_usable(service: Service, _course: Course) -> list:
     """A refusal for a state of the store that no run can begin with, or that another playbook has left."""
     if service.state is None:
         return []
     going_back = service.request.direction == REVERSE and service.record.began == REVERSE
     if going_back and service.store.get("guarded"):
         return []
-    found = unfinished_other_way(service) or odd_state(service)
+    found = check_no_other_procedure(service) or check_store_state(service)
     return [found] if found else []
 
 
-def odd_state(service: Service) -> Refusal | None:
+def check_store_state(service: Service) -> Refusal | None:
     """A refusal for the store's state alone."""
     code = service.store.get("code")
-    if not code or (repairing(service) and code == MISPLACED) or service.began_on_timelock:
+    if not code or (requested_repair(service) and code == MISPLACED) or service.began_on_timelock:
         return None
     reason, began = service.store["reason"], service.record.began
     if code == MISPLACED and began in (REVERSE, RENAME):
@@ -54,12 +54,12 @@ _OPEN_IT = (
 )
 
 
-def never_held_a_bound(service: Service, _course: Course) -> list:
+def note_began_on_timelock(service: Service, _course: Course) -> list:
     """A note on a service that began on TimeLock."""
     return ["its store never held a bound: it began on TimeLock"] if service.began_on_timelock else []
 
 
-def taken_back_by_hand(service: Service, _course: Course) -> list:
+def check_not_rolled_back_by_hand(service: Service, _course: Course) -> list:
     """A refusal or a note if the record has the service on TimeLock, but the store is active and no node is there.
 
     A bound made live by hand must be above all timestamps that TimeLock issued, and only TimeLock knows those.
@@ -87,7 +87,7 @@ _RAISE_IT = (
 )
 
 
-def rights(service: Service, course: Course) -> list:
+def check_rights(service: Service, course: Course) -> list:
     """A refusal where the login may not do what the run would do."""
     missing = service.store.get("missing_rights")
     if not missing or not course.changes_store:
@@ -97,10 +97,10 @@ def rights(service: Service, course: Course) -> list:
     ]
 
 
-def record_at_risk(service: Service, course: Course) -> list:
+def check_record_is_safe(service: Service, course: Course) -> list:
     """A refusal if the record could be lost while the service's data survives.
 
-    It is only a note if a run is unfinished, and on the way back: neither can wait for a repair of the keyspace.
+    It is only a note if a run is unfinished, and in a rollback: neither can wait for a repair of the keyspace.
     """
     risk = service.store.get("record_at_risk")
     if not risk or not course.changes_store:
@@ -109,10 +109,10 @@ def record_at_risk(service: Service, course: Course) -> list:
     return [f"{risk['found']} {risk['do']}" if is_urgent else Refusal("kvs-record-at-risk", **risk)]
 
 
-def replication(service: Service, course: Course) -> list:
+def check_replication(service: Service, course: Course) -> list:
     """Refusals and notes on standbys and subscribers.
 
-    What hinders a way back is a note to a migration, which may need one. It is a note to the way back of an unfinished
+    What hinders a rollback is a note to a migration, which may need one. It is a note to the rollback of an unfinished
     run too: its nodes may be down, and a subscriber goes on whenever it gets what it lacks.
     """
     said: list = []
@@ -135,14 +135,14 @@ def rollback_needs(service: Service) -> list:
     return [printable(f"{one.found} {one.do}") for one in findings if one.concerns == WAY_BACK]
 
 
-def contradicted(service: Service, _course: Course) -> list:
+def check_bound_is_highest(service: Service, _course: Course) -> list:
     """A refusal if another known number is above the bound.
 
     A store restored to an older state is allowed if the nodes are on TimeLock, since it does not affect them.
     """
     if service.state is None:
         return []
-    # A guarded bound outside a way back is live, so it must not be below any known number.
+    # A guarded bound outside a rollback is live, so it must not be below any known number.
     live = {"state": ACTIVE} if service.store.get("guarded") and service.record.began != REVERSE else {}
     store, document = {**service.store, **live}, dict(service.record.document)
     wrong = contradiction(store, document, service.fresh_timestamp, service.lost_its_invalidation)

@@ -18,9 +18,9 @@ from ...timelock.servers import in_common
 from ..facts import HELD, OF_TIMELOCK, TIMELOCK, Course, Node, Record, Service
 from .configuration_checks import is_of_later_run
 from .inventory import services_of
-from .manual_migration import DO, repair_of, repairing
+from .manual_migration import DO, needed_repair, requested_repair
 from .numbers import behind, of_left_namespace
-from .record_checks import after_a_loss
+from .record_checks import advice_after_lost_rename
 
 OWN_NAMESPACES = ("namespace", "rename_to", "renamed_from")
 """The keys of a record that name the service's own namespaces."""
@@ -97,12 +97,12 @@ def _is_held_since(node: Node, epoch: int) -> bool:
     return by_it and never_switched and node.probe["hold_intact"] and gone
 
 
-def answers(service: Service, _course: Course) -> list:
+def check_timelock_answers(service: Service, _course: Course) -> list:
     """Why TimeLock cannot be used."""
     return list(service.timelock.refusals)
 
 
-def silent_servers(service: Service) -> list:
+def note_silent_servers(service: Service) -> list:
     """A note on listed servers that do not answer: one may be misspelt, and a quorum is counted over the list."""
     silent, listed = service.timelock.silent, service.request.servers
     if not silent:
@@ -111,7 +111,7 @@ def silent_servers(service: Service) -> list:
     return [f"{OF_TIMELOCK}{len(silent)} of {len(listed)} servers {do} not answer: {'; '.join(silent)}"]
 
 
-def short_list(service: Service) -> list:
+def note_short_list(service: Service) -> list:
     """A note if fewer servers are listed than a cluster has. The servers do not tell the plan who else there is."""
     count = len(service.request.servers)
     if not 0 < count < SMALLEST_CLUSTER:
@@ -122,20 +122,20 @@ def short_list(service: Service) -> list:
     ]
 
 
-def ready(service: Service, _course: Course) -> list:
+def check_timelock_ready(service: Service, _course: Course) -> list:
     """A refusal where TimeLock is behind the store, or has the namespace for somebody else."""
     if service.state is None or service.timelock.refusals:
         return []
     name, namespace = service.name, service.namespace
     listed = namespace in service.timelock.namespaces
-    if service.invalidated and not listed and not repairing(service):
+    if service.invalidated and not listed and not requested_repair(service):
         found = (
             f"The store of {name} was invalidated at the bound {service.store['backup']}, but TimeLock has no"
             f" namespace {namespace}."
         )
-        do = DO if repair_of(service) else after_a_loss(service)
+        do = DO if needed_repair(service) else advice_after_lost_rename(service)
         return [Refusal("timelock-behind-backup", found, do)]
-    wrong = behind_store(service)
+    wrong = check_timelock_above_store(service)
     if wrong:
         return [wrong]
     own = service.record.get("namespace") == namespace and service.same_cluster
@@ -154,23 +154,23 @@ def _why_not_own(service: Service) -> str:
     return f"and no record says that it belongs to {service.name}"
 
 
-def behind_store(service: Service) -> Refusal | None:
+def check_timelock_above_store(service: Service) -> Refusal | None:
     """A refusal if TimeLock's fresh timestamp was requested, and is missing or too low."""
     fresh = service.timelock.asked(service.namespace)
     if not isinstance(fresh, int):
         return fresh
-    unused = bool(repair_of(service)) and not any(node.runs_on_timelock for node in service.nodes)
+    unused = bool(needed_repair(service)) and not any(node.runs_on_timelock for node in service.nodes)
     store, record = dict(service.store), dict(service.record.document)
     if service.renaming_to is not None and service.namespace == service.renaming_to:
         # The recorded numbers belong to the old namespace.
         record = {}
     if record or service.record.get("renames_back"):
         store["corroboration"] = of_left_namespace(store["corroboration"], service.renamed)
-    wrong = behind(store, record, fresh, bool(repairing(service)) and unused)
-    return wrong and Refusal(wrong.code, wrong.found, DO if unused else after_a_loss(service))
+    wrong = behind(store, record, fresh, bool(requested_repair(service)) and unused)
+    return wrong and Refusal(wrong.code, wrong.found, DO if unused else advice_after_lost_rename(service))
 
 
-def words(service: Service) -> str:
+def describe_namespace(service: Service) -> str:
     """Whether TimeLock has the namespace, for the table of the plan."""
     if service.timelock.refusals or isinstance(service.timelock.asked(service.namespace), Refusal):
         return "unusable"

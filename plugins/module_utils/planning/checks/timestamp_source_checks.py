@@ -12,15 +12,15 @@ from ...addresses import Endpoints
 from ...bound import ACTIVE
 from ...node.files.rewriting import SETTINGS, UNDONE
 from ...refusal import Refusal
-from ...route import taken
+from ...route import current_route
 from ...timelock.servers import parse_server
 from ..facts import EMBEDDED_MODES, MIGRATE, RENAME, REVERSE, TIMELOCK, Course, Node, Service
 from .configuration_checks import is_on_another_timelock
-from .manual_migration import not_seen_before
-from .record_checks import forgotten_runs
+from .manual_migration import refuse_unseen_nodes
+from .record_checks import check_record_knows_runs
 
 
-def not_restarted(service: Service, _course: Course) -> list:
+def check_nodes_restarted(service: Service, _course: Course) -> list:
     """Refusals for nodes not restarted since their file was switched to TimeLock, while the store is invalidated.
 
     A process reads the file at its start, and a TimeLock client has a connection to TimeLock. Until the service is
@@ -34,8 +34,8 @@ def not_restarted(service: Service, _course: Course) -> list:
         connected = _is_connected(service, node)
         if not connected or not (service.done or node.probe.get("as_switched")):
             why = "was last changed" if connected else "was written, and has no connection to TimeLock"
-            words = f"{node.name} started before its file for TimeLock {why}."
-            found.append(Refusal("node-on-old-service", words, RESTART))
+            message = f"{node.name} started before its file for TimeLock {why}."
+            found.append(Refusal("node-on-old-service", message, RESTART))
     return found
 
 
@@ -55,13 +55,13 @@ def _is_connected(service: Service, node: Node) -> bool:
             server = parse_server(url)
         except ValueError:
             return True  # unknown; another check refuses the invalid URL
-        endpoints = Endpoints(taken().addresses_of(server.host), [server.port])
+        endpoints = Endpoints(current_route().addresses_of(server.host), [server.port])
         if any(pair["remote"] in endpoints for pair in node.process.sockets):
             return True
     return False
 
 
-def client_may_migrate(service: Service, _course: Course) -> list:
+def check_own_migration(service: Service, _course: Course) -> list:
     """A node that was started to migrate its service itself may do so at any time.
 
     No node may run with its old configuration meanwhile.
@@ -71,10 +71,10 @@ def client_may_migrate(service: Service, _course: Course) -> list:
     found: list = [_MAY_MIGRATE]
     running = [node.name for node in service.nodes if node.runs_old]
     if running and not service.run_is_at_it:
-        words = f"{', '.join(running)} runs with its old configuration, beside a node that may be on TimeLock."
-        found.append(Refusal("config-mixed-active", words, _STOP_IT))
+        message = f"{', '.join(running)} runs with its old configuration, beside a node that may be on TimeLock."
+        found.append(Refusal("config-mixed-active", message, _STOP_IT))
     down = [node.name for node in service.read if node.mode in EMBEDDED_MODES and node.name not in running]
-    return found + not_seen_before(service, down)
+    return found + refuse_unseen_nodes(service, down)
 
 
 _MAY_MIGRATE = (
@@ -87,14 +87,14 @@ _STOP_IT = (
 )
 
 
-def live_beside_timelock(service: Service, _course: Course) -> list:
-    """A refusal for a bound that a way back has made live, beside nodes that are configured for TimeLock."""
+def check_not_live_beside_timelock(service: Service, _course: Course) -> list:
+    """A refusal for a bound that a rollback has made live, beside nodes that are configured for TimeLock."""
     if service.state != ACTIVE and service.live and service.on_timelock and not service.run_is_at_it:
-        return [beside_timelock(service)]
+        return [refuse_live_bound(service)]
     return []
 
 
-def beside_timelock(service: Service, do: str | None = None) -> Refusal:
+def refuse_live_bound(service: Service, do: str | None = None) -> Refusal:
     """The refusal for a bound that is live while nodes are configured for TimeLock."""
     found = (
         f"The bound of the service {service.name} is live, but these nodes are configured for TimeLock:"
@@ -103,7 +103,7 @@ def beside_timelock(service: Service, do: str | None = None) -> Refusal:
     return Refusal("config-mixed-active", found, do)
 
 
-def active_under_timelock(service: Service, _course: Course) -> list:
+def check_not_active_under_timelock(service: Service, _course: Course) -> list:
     """Refusals for a store that is active although nodes are configured for TimeLock.
 
     If the store has lost its invalidation, the operator can declare that no other client is left.
@@ -235,7 +235,7 @@ _WHETHER_IT_WAS_AHEAD = (
 )
 
 
-def drifted(service: Service) -> list:
+def find_drift(service: Service) -> list:
     """Refusals for states that must never occur, whatever the run is to do. ``status`` raises an alarm for them.
 
     If the nodes are switched back and the store is active, the service was taken back by hand: the checks report that,
@@ -245,7 +245,7 @@ def drifted(service: Service) -> list:
     return undone + _drifted(service)
 
 
-def rewritten_at_start(service: Service) -> list:
+def note_rewritten_at_start(service: Service) -> list:
     """Notes on nodes whose start writes their configuration anew. No refusal: only a start shows that it is mended."""
     do = "unless that is fixed, or gives the new configuration, the next start undoes what a run puts there"
     return [f"{found}: {do}" for found, _alarms in _rewritten(service)]
@@ -292,7 +292,7 @@ def _switched_back(nodes: Iterable[Node], do: str | None = None) -> list:
 
 def _on_a_copy_of_before(service: Service) -> list:
     """Nodes that a run has brought to TimeLock, and that serve again on a store which has forgotten that run."""
-    if service.run_is_at_it or not forgotten_runs(service):
+    if service.run_is_at_it or not check_record_knows_runs(service):
         return []
     return _switched_back([node for node in service.read if node.runs_old], _COPY_OF_BEFORE)
 

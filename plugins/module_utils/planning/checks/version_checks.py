@@ -58,7 +58,7 @@ class _Declared(NamedTuple):
         return cls(parse_version(number, "the TimeLock servers"), is_packaged)
 
 
-def unsafe_server(version: str) -> list[Refusal]:
+def check_server_is_safe(version: str) -> list[Refusal]:
     """A refusal if ``version`` is none, or one that can issue a timestamp twice."""
     try:
         server = _Declared.of(version)
@@ -71,14 +71,14 @@ def unsafe_server(version: str) -> list[Refusal]:
     return [Refusal("timelock-too-old", found)] if server.numbers < ISSUES_ONCE else []
 
 
-def client_fits_server(service: Service, course: Course) -> list[Refusal | str]:
+def check_client_fits_server(service: Service, course: Course) -> list[Refusal | str]:
     """A refusal if the service's client asks TimeLock for what that does not have; a note if it may."""
     version = service.request.server_version
-    if not version or course.todo in (NOTHING, LEFT_ALONE) or unsafe_server(version):
+    if not version or course.todo in (NOTHING, LEFT_ALONE) or check_server_is_safe(version):
         return []
     try:
         client = max(parse_version(node.config["version"]) for node in service.read)
-    except (Refusal, ValueError):  # the look at the node has refused that
+    except (Refusal, ValueError):  # the probe of the node has refused that
         return []
     server = _Declared.of(version)
     needs = [(need.package if server.is_packaged else need.tag, need.sure) for need in _NEEDS if client >= need.client]

@@ -7,11 +7,11 @@
 A configuration is no evidence for either. A punch is dated by the clock of the lock service: the node's own, the
 leading node's, or that of TimeLock's leader. So the clock takes a step at each handover.
 
-A store's ``punches`` is the result of operations.punch_look. In it, ``nodes`` has the latest punch by each running
+A store's ``punches`` is the result of punches.read_punches. In it, ``nodes`` has the latest punch by each running
 node's clock, and ``punches`` the latest at sample times up to ``now``, in order; ``before`` has some from before the
 requested period. ``servers`` has the time of each TimeLock server that tells it, and ``of_servers`` every punch of the
 last minutes by those clocks. ``bound_written`` is when the live bound was written, if the store reports that.
-``unread`` is why the look failed.
+``unread`` is why the probe failed.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ _UNSEEN_STEP = 24 * 60 * _MINUTE
 """The step at a handover may have been this much larger than the clocks now tell: they may have been set since."""
 
 
-def uses_this_store(service: Service, course: Course) -> list:
+def check_uses_this_store(service: Service, course: Course) -> list:
     """A refusal if a node should have written to this store and did not; a note if that cannot be determined."""
     if course.todo not in MOVES or "punches" not in service.store:
         return []
@@ -44,8 +44,8 @@ def uses_this_store(service: Service, course: Course) -> list:
         return [f"not checked: whether the running service writes to this very store. {why}"] if why else []
     identity, version = service.store["identity"], service.config["version"]
     where = f"{identity.get('schema') or identity.get('keyspace')}.{identity['table']}"
-    look = service.store["punches"]
-    last = max((punch["at"] for punch in (*look["nodes"].values(), *look["punches"]) if punch), default=None)
+    probe = service.store["punches"]
+    last = max((punch["at"] for punch in (*probe["nodes"].values(), *probe["punches"]) if punch), default=None)
     found = (
         f"{', '.join(silent)} runs with AtlasDB {version}, which writes a timestamp into its store each minute."
         f" In the store with the table {where}"
@@ -67,13 +67,13 @@ def why_unseen(service: Service) -> str | None:
 
     Returns None if a write was seen, or no store was read.
     """
-    look, running = service.store.get("punches"), _running(service)
-    if look is None:
+    probe, running = service.store.get("punches"), _running(service)
+    if probe is None:
         return None
     if not running:
         return "No node of it runs."
-    if look["unread"]:
-        return look["unread"]
+    if probe["unread"]:
+        return probe["unread"]
     unseen = [node for node in running if not _was_seen(service, node)]
     if not unseen or _bound_was_written(service):
         return None
@@ -96,21 +96,21 @@ def _running(service: Service) -> list:
 
 def _was_seen(service: Service, node: Node) -> bool:
     """Whether there is a punch of the last minutes, by any clock that may date those of ``node``."""
-    look = service.store["punches"]
-    if node.runs_on_timelock and look.get("servers"):
+    probe = service.store["punches"]
+    if node.runs_on_timelock and probe.get("servers"):
         return bool(_by_timelock(service, node))
     leaders = [one for one in _running(service) if one.own_mode == LEADER] if node.own_mode == LEADER else [node]
-    latest = [(_clock(one), look["nodes"].get(one.name)) for one in leaders]
+    latest = [(_clock(one), probe["nodes"].get(one.name)) for one in leaders]
     if node.runs_on_timelock:
-        latest += [(look["now"], punch) for punch in look["punches"]]
+        latest += [(probe["now"], punch) for punch in probe["punches"]]
     return any(punch and abs(clock - punch["at"]) <= _patience(node) for clock, punch in latest)
 
 
 def _by_timelock(service: Service, node: Node) -> list:
     """The punches of the last minutes by the clocks of TimeLock's servers, among which ``node`` must have one."""
-    look = service.store["punches"]
-    clocks = (look.get("servers") or {}).values()
-    rows = look.get("of_servers") or []
+    probe = service.store["punches"]
+    clocks = (probe.get("servers") or {}).values()
+    rows = probe.get("of_servers") or []
     return [punch for punch in rows if any(abs(clock - punch["at"]) <= _patience(node) for clock in clocks)]
 
 
@@ -163,7 +163,7 @@ def _bound_was_written(service: Service) -> bool:
     return bool(written and embedded) and written >= min(_clock(node) - _runs_for(node) for node in embedded)
 
 
-def timestamps_rose(service: Service, _course: Course) -> list:
+def check_timestamps_rose(service: Service, _course: Course) -> list:
     """A refusal where clients on TimeLock get smaller timestamps than the service had before.
 
     A run may have migrated the service from the wrong table, whose bound was too small. That run's record is stored
@@ -172,7 +172,7 @@ def timestamps_rose(service: Service, _course: Course) -> list:
     found, elsewhere = [], service.store.get("elsewhere") or []
     fall = _fall_until_now(service) if any(node.runs_on_timelock for node in service.nodes) else None
     if fall:
-        found.append(_words(*fall))
+        found.append(_describe(*fall))
     moved = [f"Run {one['run_id']} has moved it by another table: {one['table']}." for one in elsewhere if one["moved"]]
     if service.live and service.on_timelock:
         found += moved
@@ -183,10 +183,10 @@ def timestamps_rose(service: Service, _course: Course) -> list:
 
 def _fall_until_now(service: Service) -> tuple[Mapping, Mapping] | None:
     """(earlier punch, present punch) if an earlier punch has a larger timestamp than clients get now."""
-    look = service.store.get("punches")
-    if not look or not look["punches"]:
+    probe = service.store.get("punches")
+    if not probe or not probe["punches"]:
         return None
-    samples, clocks = [*look.get("before", []), *look["punches"]], (look.get("servers") or {}).values()
+    samples, clocks = [*probe.get("before", []), *probe["punches"]], (probe.get("servers") or {}).values()
     on_timelock = [node for node in _running(service) if node.runs_on_timelock]
     present = [punch for punch in samples if not (on_timelock and clocks) or punch["at"] <= max(clocks) + _MINUTE][-1:]
     # While TimeLock's clock repeats minutes that the nodes' clock had, the punches of both lie between each other.
@@ -204,10 +204,10 @@ def _fall_until_now(service: Service) -> tuple[Mapping, Mapping] | None:
 
 def _first_fall(service: Service, earlier: list, later: list) -> tuple[Mapping, Mapping] | None:
     """A punch of ``earlier`` and a smaller one of ``later``, dated further apart than different clocks explain."""
-    edge, look = _handed_over_at(service), service.store["punches"]
+    edge, probe = _handed_over_at(service), service.store["punches"]
     of_nodes = [_clock(node) for node in service.read if "clock" in node.probe]
-    of_servers = list((look.get("servers") or {}).values())
-    of_all = _spread([*of_nodes, *of_servers, look["now"]])
+    of_servers = list((probe.get("servers") or {}).values())
+    of_all = _spread([*of_nodes, *of_servers, probe["now"]])
     # The numbers of earlier handovers are not kept.
     until_edge = _spread(of_nodes) if service.record.epoch <= 1 else of_all
     since_edge = _spread(of_servers if service.on_timelock else of_nodes)
@@ -238,22 +238,22 @@ def _timestamp(punch: Mapping) -> int:
     return punch["timestamp"]
 
 
-def _words(before: Mapping, after: Mapping) -> str:
+def _describe(before: Mapping, after: Mapping) -> str:
     return (
         f"At {_time(before['at'])} its clients wrote down the timestamp {before['timestamp']}, and at"
         f" {_time(after['at'])} {after['timestamp']}."
     )
 
 
-def history(service: Service, _course: Course) -> list:
+def note_history(service: Service, _course: Course) -> list:
     """A note on the punches in the requested period, unless timestamps went back in it."""
-    look = service.store.get("punches")
-    if not look or not look["hours"] or went_back(service) or _fall_until_now(service):
+    probe = service.store.get("punches")
+    if not probe or not probe["hours"] or find_timestamps_going_back(service) or _fall_until_now(service):
         return []
-    punches = sorted(look["punches"], key=_timestamp)
-    if look["unread"] or len(punches) < 2:
-        why = look["unread"] or "Its clients wrote down too few."
-        return [f"not checked: whether its timestamps only rose in the last {look['hours']} hours. {why}"]
+    punches = sorted(probe["punches"], key=_timestamp)
+    if probe["unread"] or len(punches) < 2:
+        why = probe["unread"] or "Its clients wrote down too few."
+        return [f"not checked: whether its timestamps only rose in the last {probe['hours']} hours. {why}"]
     first, last = punches[0], punches[-1]
     return [
         f"its timestamps only rose, from {first['timestamp']} at {_time(first['at'])} to {last['timestamp']} at"
@@ -261,22 +261,22 @@ def history(service: Service, _course: Course) -> list:
     ]
 
 
-def went_back(service: Service) -> list:
+def find_timestamps_going_back(service: Service) -> list:
     """A refusal if a smaller timestamp was punched after a larger one in the requested period.
 
     A clock that was set back since, or that is wrong on a machine that is gone, looks the same.
     """
-    look = service.store.get("punches")
-    if not look or not look["hours"] or _fall_until_now(service):
+    probe = service.store.get("punches")
+    if not probe or not probe["hours"] or _fall_until_now(service):
         return []
-    fall = _first_fall(service, [*look.get("before", []), *look["punches"]], look["punches"])
-    return [Refusal("timestamps-went-back", _words(*fall))] if fall else []
+    fall = _first_fall(service, [*probe.get("before", []), *probe["punches"]], probe["punches"])
+    return [Refusal("timestamps-went-back", _describe(*fall))] if fall else []
 
 
-def timelock_clocks(service: Service, _course: Course) -> list:
+def note_timelock_clocks(service: Service, _course: Course) -> list:
     """A note on the TimeLock servers whose clock is far from the controller's."""
-    look = service.store.get("punches") or {}
-    ahead = {url: clock - look["now"] for url, clock in (look.get("servers") or {}).items()}
+    probe = service.store.get("punches") or {}
+    ahead = {url: clock - probe["now"] for url, clock in (probe.get("servers") or {}).items()}
     off = [
         f"{url} is {round(abs(millis) / _MINUTE)} min {'ahead of' if millis > 0 else 'behind'} the controller's"
         for url, millis in ahead.items()

@@ -35,7 +35,7 @@ _PROCESSORS_OF_ONE = 1.7
 """The processors that the work for one service keeps busy, from the same page."""
 
 
-def expected(
+def expected_times(
     services: dict, batches: dict, reports: Iterable[dict], restarts: Mapping, now: datetime, together: Collection = ()
 ) -> dict:
     """``outage_seconds`` by service, ``run_seconds`` from the first step to the last, and the same in ``lines``.
@@ -74,7 +74,7 @@ def _span(steps: Iterable[dict]) -> tuple[datetime, datetime]:
     return min(moments), max(moments)
 
 
-def in_words(seconds: float) -> str:
+def format_duration(seconds: float) -> str:
     return f"{seconds:.0f} s" if seconds < 120 else f"{seconds / 60:.0f} min"
 
 
@@ -145,9 +145,9 @@ def _wave_seconds(services: Iterable[float], at_once: int) -> float:
 def _lines(outages: dict, run: float, now: datetime) -> list:
     alike: dict = {}
     for name in sorted(outages, key=outages.__getitem__, reverse=True):
-        alike.setdefault(in_words(outages[name]), []).append(name)
+        alike.setdefault(format_duration(outages[name]), []).append(name)
     end = now + timedelta(seconds=run)
     return [
-        *(f"Expected outage: {words} for {', '.join(names)}." for words, names in alike.items()),
-        f"Expected run: {in_words(run)}. If it begins now, it ends at {end:%H:%M} UTC.",
+        *(f"Expected outage: {duration} for {', '.join(names)}." for duration, names in alike.items()),
+        f"Expected run: {format_duration(run)}. If it begins now, it ends at {end:%H:%M} UTC.",
     ]

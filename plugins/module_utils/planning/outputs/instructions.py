@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from typing import Any, NamedTuple
 
 from ..next_command import NUMBER
-from ..node_state import NodeState, alike
+from ..node_state import NodeState, group_by_text
 
 STATUS = "status.yml"
 
@@ -37,7 +37,7 @@ class Instruction(NamedTuple):
 def instructions(status: Mapping[str, Any], after_failure: bool) -> list[Instruction]:
     """What to type for a service with this ``status``. The first is the one to try first."""
     if status["start"]:
-        return [Instruction(f"On the host of {nodes}", command) for command, nodes in alike(status["start"])]
+        return [Instruction(f"On the host of {nodes}", command) for command, nodes in group_by_text(status["start"])]
     purpose = "When that is fixed" if status["first"] or after_failure else "To go on"
     if status["again"] and not status["first"]:
         return [Instruction(purpose if after_failure else "Its last run has failed. To try again", status["again"])]
@@ -54,9 +54,9 @@ def _purpose_of(fallback: str) -> str:
     return "If the cause cannot be fixed, go back to the old configuration. For that"
 
 
-def causes(states: Mapping[str, NodeState]) -> list[str]:
+def log_causes(states: Mapping[str, NodeState]) -> list[str]:
     """What the logs say of the nodes that do not serve, in a line or two."""
-    found = alike({node: state.cause for node, state in states.items() if state.cause})
+    found = group_by_text({node: state.cause for node, state in states.items() if state.cause})
     return [shortened(f"{nodes}: {cause}") for cause, nodes in found[:_CAUSES]]
 
 
@@ -68,7 +68,7 @@ def shortened(found: str) -> str:
     return f"{sentences}." if len(sentences) > _CAUSE_LENGTH // 2 else f"{found[:_CAUSE_LENGTH]}..."
 
 
-def remedy(advice: str) -> str:
+def without_next_run(advice: str) -> str:
     """A refusal's ``advice`` without its guess at the next run. Only the planner knows which one is accepted."""
     sentences = re.split(r"(?<=[^.]\.) (?=[A-Z])", advice)
     # The rest of the advice builds on a first sentence that only names the run.

@@ -10,9 +10,9 @@ from collections.abc import Mapping, Sequence
 from typing import Callable, List, NamedTuple
 
 from ...printable import printable
-from ..node_state import SERVING, availability, in_words, some_of, states_of
+from ..node_state import SERVING, abbreviate_names, availability, describe_nodes, states_of
 from ..service_plan import ServicePlan
-from .instructions import STATUS, Instruction, causes, instructions, remedy, shortened
+from .instructions import STATUS, Instruction, instructions, log_causes, shortened, without_next_run
 from .status import status_of
 
 ToType = Callable[[str, str], List[str]]
@@ -25,13 +25,13 @@ _COMMANDS = 6
 """Only nodes that are started by hand, each in its own way, have more. status.yml lists them all."""
 
 
-def untyped(do: str, purpose: str) -> list[str]:
+def plain_command_lines(do: str, purpose: str) -> list[str]:
     """The default for callers that do not know how the playbook was invoked."""
     return [f"{purpose}, type:", do]
 
 
 class Failed(NamedTuple):
-    """A service that has not gone its way. ``details`` are the lines between its headline and its commands."""
+    """A service that has not finished its procedure. ``details`` stand between its headline and its commands."""
 
     service: str
     headline: str
@@ -57,10 +57,10 @@ class Failed(NamedTuple):
         states, status = states_of(now), status_of(now)
         state, first = availability(states), status["first"]
         is_up = all(one.state == SERVING for one in states.values())
-        details = [f"Nodes: {in_words(states)}.", *details] if not is_up else details
+        details = [f"Nodes: {describe_nodes(states)}.", *details] if not is_up else details
         # A node's own failure has its cause already.
         said = " ".join(one["found"] for one in failures)
-        details += [f"Log of {line}" for line in causes(states) if line.partition(":")[0] not in said][:1]
+        details += [f"Log of {line}" for line in log_causes(states) if line.partition(":")[0] not in said][:1]
         if own_playbook and is_up and not (now.resuming or status["alarming"]):
             first, typed = None, [Instruction("When that is fixed", own_playbook)]
         else:
@@ -68,7 +68,7 @@ class Failed(NamedTuple):
         first = None if status["start"] else first
         if first and first["code"] not in [one["code"] for one in failures]:
             details.append(f"In the way ({first['code']}): {shortened(first['found'])}")
-        advice = remedy(first["do"] if first else failures[0]["do"] if failures else "")
+        advice = without_next_run(first["do"] if first else failures[0]["do"] if failures else "")
         details += [*([f"To do: {advice}"] if advice else []), *(f"Also: {need}" for need in needs)]
         headline = f"{name} is {state}." if state else f"It is not known whether {name} is up."
         return cls(name, f"{headline} {result}", details, typed, 2 if not is_up else 1 if failures else 0)
@@ -96,11 +96,11 @@ def last_screen(failed: Sequence[Failed], to_type: ToType) -> list[str]:
         if shown and len(lines) + len(block) > LINES - 2:
             break
         lines, shown = lines + block, shown + 1
-    counts = [f"Not begun: {some_of([one.service for one in waiting])}."] if waiting else []
+    counts = [f"Not begun: {abbreviate_names([one.service for one in waiting])}."] if waiting else []
     if shown < len(wrong):
         down = sum(one.urgency == 2 for one in wrong)
         counts.append(
             f"{len(wrong)} services have failed, and {down} of them are not wholly up. Read on in the report, or in"
-            f" {STATUS}, for {some_of([one.service for one in wrong[shown:]])}."
+            f" {STATUS}, for {abbreviate_names([one.service for one in wrong[shown:]])}."
         )
     return [*map(printable, counts), *lines]

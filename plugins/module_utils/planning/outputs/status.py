@@ -13,11 +13,10 @@ from ...printable import printable
 from ..checks.node_checks import DOWN
 from ..facts import EMBEDDED_MODES, NEW, OF_TIMELOCK, RENAME, REVERSE
 from ..next_command import Next
-from ..node_state import DOWN as IS_DOWN
-from ..node_state import NOT_SERVING, in_words, states_of
+from ..node_state import DOWN as IS_DOWN, NOT_SERVING, describe_nodes, states_of
 from ..service_plan import ServicePlan, service_plans
 from ..sessions.spare_poolers import UNNAMED
-from .instructions import STATUS, causes, instructions
+from .instructions import STATUS, instructions, log_causes
 
 MUST_NOT_BE = (
     "timestamps-went-back",
@@ -124,7 +123,7 @@ def trouble(service: ServicePlan, now: dict, command_for: CommandFor) -> list:
     is_amiss = service.resuming or any(one.state in (IS_DOWN, NOT_SERVING) for one in states.values())
     if service.todo == NEW or not (is_amiss or now["again"]):
         return []
-    lines = [f"{in_words(states)}.", *causes(states)] if is_amiss else []
+    lines = [f"{describe_nodes(states)}.", *log_causes(states)] if is_amiss else []
     lines += [f"down since {min(held.values())}."] if held and service.down else []
     typed = [(one.purpose, command_for(one.do) or one.do) for one in instructions(now, after_failure=False)]
     return lines + [f"{purpose}, type: {command}" for purpose, command in typed]

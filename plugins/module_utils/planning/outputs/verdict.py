@@ -27,12 +27,12 @@ from ..facts import (
     REVERSED,
     WAS_PUT_BACK,
 )
-from ..node_state import SERVING, UNKNOWN, availability, in_words, states_of
+from ..node_state import SERVING, UNKNOWN, availability, describe_nodes, states_of
 from ..service_plan import ServicePlan, service_plans
-from .instructions import remedy
-from .last_screen import Failed, ToType, last_screen, lines_of, untyped
+from .instructions import without_next_run
+from .last_screen import Failed, ToType, last_screen, lines_of, plain_command_lines
 from .status import CommandFor, no_command, status_of, trouble
-from .steadiness import unsteady, watched_for
+from .steadiness import check_stayed_up, seconds_watched
 
 NOT_BEGUN = "not begun"
 FAILED = "failed"
@@ -55,7 +55,7 @@ TO_BE = {**DONE, REVERSE: "rolled back"}
 _GOOD = (MIGRATED, WOULD_MIGRATE, *DONE.values(), *_WOULD.values(), LEFT_OUT, LEFT_ALONE, NEW)
 
 
-def voice_of(service: ServicePlan, facts: Mapping) -> dict:
+def recorded_results(service: ServicePlan, facts: Mapping) -> dict:
     """The results that the coordinator of ``service`` has recorded, from the ``facts`` of each host.
 
     If the coordinator is lost, another node's failure is included.
@@ -70,7 +70,7 @@ def voice_of(service: ServicePlan, facts: Mapping) -> dict:
 
 
 def outcome(service: ServicePlan, voice: dict) -> str:
-    """One word for how the service's steps ended. ``voice`` as in ``voice_of``."""
+    """One word for how the service's steps ended. ``voice`` as in ``recorded_results``."""
     if service.todo == NOTHING:
         return REVERSED if service.store == ACTIVE else MIGRATED
     if service.todo not in MOVES:
@@ -94,7 +94,7 @@ class Terminal(NamedTuple):
 
     playbook: str = "migrate.yml"
     command_for: CommandFor = no_command
-    to_type: ToType = untyped
+    to_type: ToType = plain_command_lines
 
 
 def to_read_again(plan: dict) -> list[str]:
@@ -156,11 +156,11 @@ def _confirmed(service: ServicePlan, voice: dict, end: dict, now: ServicePlan | 
     if now is None:
         wrong: Refusal | None = Refusal("node-lost", "The last reading has failed.", "See Ansible's error above.")
     else:
-        wrong = _elsewhere(service, now, was_moved) or unsteady(now, voice)
+        wrong = _elsewhere(service, now, was_moved) or check_stayed_up(now, voice)
     if was_moved and wrong:
         return {"outcome": FAILED, "failure": {"step": "verdict", **_told(wrong.result())}}
     if was_moved and now:
-        return {"watched_seconds": watched_for(now, voice)}
+        return {"watched_seconds": seconds_watched(now, voice)}
     if not wrong and end["turned_back"]:
         return {"left": f"{end['left']}: the service serves as before"}
     if not wrong and (voice.get("timelock_left") or {}).get("as_it_was") and end["left"].startswith(WAS_PUT_BACK):
@@ -193,7 +193,7 @@ def _as_read(now: ServicePlan | None) -> dict:
     return {
         "serving": serving if is_known else None,
         "now": status_of(now) if now else None,
-        "nodes": in_words(states) if now else None,
+        "nodes": describe_nodes(states) if now else None,
         "evidence": {node: one.evidence for node, one in states.items() if one.evidence},
     }
 
@@ -282,7 +282,7 @@ def _given_up(voice: dict, end: dict) -> dict:
 def _without_run(failure: Mapping) -> str:
     """The message of a failure, without its guess at the next run."""
     advice = failure["do"]
-    return failure["msg"].replace(advice, remedy(advice)).strip() if advice else failure["msg"]
+    return failure["msg"].replace(advice, without_next_run(advice)).strip() if advice else failure["msg"]
 
 
 _MAY_ACCEPT = (

@@ -13,7 +13,7 @@ from collections.abc import Container, Iterable, Mapping
 
 from ...refusal import Refusal
 from ..checks.kept_plan import parse_plan, require_readable
-from ..checks.shared_files import apart
+from ..checks.shared_files import rounds_without_shared_files
 from ..facts import MIGRATE
 from .document import FORMAT, PLAN
 
@@ -65,7 +65,7 @@ def workflow(plan: Mapping, settings: Mapping) -> dict:
         question = {"type": "workflow_approval", "name": f"The canary is on TimeLock. Move {len(rest)} more?"}
         rounds.append([{"identifier": _APPROVAL, "unified_job_template": question}])
     numbers = itertools.count(1)
-    for names in apart({name: plan["services"][name] for name in rest}, [size * at_once]):
+    for names in rounds_without_shared_files({name: plan["services"][name] for name in rest}, [size * at_once]):
         rounds.append([_job(f"group-{next(numbers)}", group, plan, settings) for group in _cut(names, size)])
     nodes, lines = [], []
     converging = [node for before, now in zip(rounds, rounds[1:]) if len(before) > 1 for node in now]
@@ -73,7 +73,7 @@ def workflow(plan: Mapping, settings: Mapping) -> dict:
         children = [*then, *(converging if now[0]["identifier"] == _APPROVAL else [])]
         related = {"success_nodes": [{"identifier": node["identifier"]} for node in children]}
         nodes += [{**_following(before, node), "related": related} for node in now]
-        lines += [f"{number}. {node['identifier']}: {_words(node)}" for node in now]
+        lines += [f"{number}. {node['identifier']}: {_describe(node)}" for node in now]
     return {"description": DESCRIPTION, "nodes": nodes, "lines": lines or ["The plan moves no service."]}
 
 
@@ -115,7 +115,7 @@ def _job(identifier: str, services: list, plan: Mapping, settings: Mapping) -> d
     }
 
 
-def _words(node: dict) -> str:
+def _describe(node: dict) -> str:
     return ", ".join(node["extra_data"][JOB]["services"]) if "limit" in node else node["unified_job_template"]["name"]
 
 
@@ -139,7 +139,7 @@ def require_usable(found: Mapping, settings: Mapping) -> None:
             raise Refusal("inventory-vars-invalid", taken, "Choose another timelock_workflow_name.")
 
 
-def is_there(nodes: list, found: Mapping) -> bool:
+def matches_workflow(nodes: list, found: Mapping) -> bool:
     """Whether the workflow ``found`` on the controller has exactly these ``nodes``, with the same links."""
     names = {node["id"]: node["identifier"] for node in found["nodes"]}
     wanted = {node["identifier"]: node for node in nodes}
@@ -155,7 +155,7 @@ def is_there(nodes: list, found: Mapping) -> bool:
     return set(names.values()) == set(wanted) and all(same(has, wanted[has["identifier"]]) for has in found["nodes"])
 
 
-def ended_well(job: object) -> dict[str, bool]:
+def success_statistic(job: object) -> dict[str, bool]:
     """The statistic by which a workflow's ``job`` tells the later ones that it has. Empty for any other run."""
     return {_ended(job["name"]): True} if isinstance(job, Mapping) and "name" in job else {}
 

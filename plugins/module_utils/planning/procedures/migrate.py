@@ -26,41 +26,41 @@ from ..facts import EMBEDDED_MODES, LEFT_ALONE, MIGRATE, NOTHING, TIMELOCK, Cour
 from ..sessions import visibility as session_visibility
 
 CHECKS = (
-    node_checks.waiting_to_be_held,
-    node_checks.never_seen,
-    configuration_checks.disagreement,
-    configuration_checks.harmless_keys,
-    configuration_checks.leaders_are_nodes,
-    configuration_checks.other_timelock,
-    configuration_checks.namespace_on_record,
-    first_start.new_files,
+    node_checks.note_undone_holds,
+    node_checks.check_down_nodes_were_seen,
+    configuration_checks.check_nodes_agree,
+    configuration_checks.note_harmless_keys,
+    configuration_checks.check_leaders_are_nodes,
+    configuration_checks.check_same_timelock,
+    configuration_checks.check_namespace_on_record,
+    first_start.check_new_files,
     client_migration.suitable,
-    session_visibility.sessions,
-    store_checks.unreadable,
-    store_checks.never_held_a_bound,
-    store_checks.taken_back_by_hand,
-    store_checks.usable,
-    store_checks.rights,
-    store_checks.record_at_risk,
-    store_checks.replication,
-    store_checks.contradicted,
-    wall_clock_checks.uses_this_store,
-    wall_clock_checks.timelock_clocks,
-    wall_clock_checks.timestamps_rose,
-    wall_clock_checks.history,
-    record_checks.same_store,
-    record_checks.same_group,
-    record_checks.locked,
-    manual_migration.manual_migration,
-    timestamp_source_checks.not_restarted,
-    timestamp_source_checks.client_may_migrate,
-    timestamp_source_checks.active_under_timelock,
-    timestamp_source_checks.live_beside_timelock,
-    timelock_checks.answers,
-    timelock_checks.ready,
-    reach_checks.nodes_get_through,
+    session_visibility.check_sessions_visible,
+    store_checks.check_store_was_read,
+    store_checks.note_began_on_timelock,
+    store_checks.check_not_rolled_back_by_hand,
+    store_checks.check_store_usable,
+    store_checks.check_rights,
+    store_checks.check_record_is_safe,
+    store_checks.check_replication,
+    store_checks.check_bound_is_highest,
+    wall_clock_checks.check_uses_this_store,
+    wall_clock_checks.note_timelock_clocks,
+    wall_clock_checks.check_timestamps_rose,
+    wall_clock_checks.note_history,
+    record_checks.check_same_store,
+    record_checks.check_same_nodes,
+    record_checks.check_not_locked,
+    manual_migration.check_manual_migration,
+    timestamp_source_checks.check_nodes_restarted,
+    timestamp_source_checks.check_own_migration,
+    timestamp_source_checks.check_not_active_under_timelock,
+    timestamp_source_checks.check_not_live_beside_timelock,
+    timelock_checks.check_timelock_answers,
+    timelock_checks.check_timelock_ready,
+    reach_checks.check_nodes_reach_timelock,
     fence.shuts_out_the_old_login,
-    version_checks.client_fits_server,
+    version_checks.check_client_fits_server,
 )
 
 
@@ -79,7 +79,7 @@ def course(service: Service) -> Course:
 
 def _todo(service: Service) -> str:
     if service.request.repair:
-        return MIGRATE if manual_migration.repair_of(service) else LEFT_ALONE
+        return MIGRATE if manual_migration.needed_repair(service) else LEFT_ALONE
     return NOTHING if service.done else MIGRATE
 
 
@@ -92,5 +92,5 @@ def _to_stop(service: Service) -> list:
     misplaced = service.store.get("code") == manual_migration.MISPLACED
     if misplaced or (service.record.client_may_migrate and service.state == ACTIVE):
         return service.names
-    again = first_start.to_restart(service)
+    again = first_start.nodes_to_restart(service)
     return [node.name for node in service.read if node.mode != TIMELOCK or node.name in again]

@@ -13,7 +13,7 @@ from dataclasses import replace
 
 from ...refusal import Refusal
 from ..checks import store_checks
-from ..checks.record_checks import unfinished_other_way
+from ..checks.record_checks import check_no_other_procedure
 from ..facts import EMBEDDED_MODES, NEW, NOTHING, Course, Service
 from . import migrate
 
@@ -29,13 +29,13 @@ def course(service: Service) -> Course:
     return replace(common, todo=NOTHING if service.all_on_timelock else NEW)
 
 
-def unused(service: Service, _course: Course) -> list:
+def check_never_used(service: Service, _course: Course) -> list:
     """A refusal if the store or a running node shows that the service is not new."""
     if service.state is None:
         return []
-    other_way = unfinished_other_way(service)
-    if other_way or service.done:
-        return store_checks.usable(service, _course)
+    other_procedure = check_no_other_procedure(service)
+    if other_procedure or service.done:
+        return store_checks.check_store_usable(service, _course)
     speaks = _data(service)
     if speaks:
         return [Refusal("new-but-not-empty", f"The service {service.name} has atlasdb_service_is_new, but {speaks}.")]
@@ -67,4 +67,4 @@ NOTE = (
     " configuration for TimeLock before their first start."
 )
 
-CHECKS = tuple(unused if check is store_checks.usable else check for check in migrate.CHECKS)
+CHECKS = tuple(check_never_used if check is store_checks.check_store_usable else check for check in migrate.CHECKS)

@@ -39,12 +39,12 @@ def _is_beyond(service: Service) -> bool:
     return service.state != ACTIVE or bool(service.on_timelock) or record.client_may_migrate
 
 
-def left_alone(_service: Service, planned: Course) -> list[str]:
+def note_left_alone(_service: Service, planned: Course) -> list[str]:
     """A note on a service that is in the middle of another run."""
     return ["another run has begun with it: run what status.yml names"] if planned.todo == LEFT_ALONE else []
 
 
-def node_to_spare(service: Service, planned: Course) -> list[Refusal]:
+def check_node_to_spare(service: Service, planned: Course) -> list[Refusal]:
     """A refusal where one node at a time was asked for, and the others would not elect a leader."""
     if not planned.turns or not service.whole:
         return []
@@ -69,19 +69,23 @@ def node_to_spare(service: Service, planned: Course) -> list[Refusal]:
     ]
 
 
-_OF_TIMELOCK = (timelock_checks.answers, timelock_checks.ready, reach_checks.nodes_get_through)
+_OF_TIMELOCK = (
+    timelock_checks.check_timelock_answers,
+    timelock_checks.check_timelock_ready,
+    reach_checks.check_nodes_reach_timelock,
+)
 
 
-def as_a_migration(service: Service, planned: Course) -> list[Refusal | str]:
+def check_as_migration(service: Service, planned: Course) -> list[Refusal | str]:
     """What a migration would find. Nodes that an unfinished run has stopped start again whatever TimeLock does."""
     checks = [check for check in migrate.CHECKS if not (service.record.unfinished and check in _OF_TIMELOCK)]
     return [finding for check in checks for finding in check(service, planned)]
 
 
-CHECKS = (as_a_migration, left_alone, node_to_spare)
+CHECKS = (check_as_migration, note_left_alone, check_node_to_spare)
 
 
-def lines(plans: Mapping[str, Mapping[str, Any]]) -> list[str]:
+def rehearsal_lines(plans: Mapping[str, Mapping[str, Any]]) -> list[str]:
     """Whether and when each service that is to be migrated was rehearsed."""
     last = {name: plan["rehearsed"] for name, plan in plans.items() if plan["todo"] == MIGRATE and not plan["resuming"]}
     said = [f"{name}: rehearsed at {one['at']}, {_how(one)}." for name, one in last.items() if one]

@@ -58,7 +58,7 @@ def course(service: Service) -> Course:
 def configurations(service: Service, course: Course) -> list:
     """Refusals if the nodes' configurations disagree. During a rename they may differ in the namespace."""
     if service.record.began != RENAME:
-        return configuration_checks.disagreement(service, course)
+        return configuration_checks.check_nodes_agree(service, course)
     found, leaving = configuration_checks.differences(service.read, _OF_A_NAMESPACE), former(service)
     target = service.request.rename_to
     for node in service.read:
@@ -128,9 +128,9 @@ def _unusable(service: Service) -> Refusal | None:
     target, leaving, listed = service.request.rename_to, former(service), service.timelock.namespaces
     if leaving and leaving not in listed:
         found = f"TimeLock has no namespace {leaving}, so it cannot tell the last timestamp that it issued there."
-        return Refusal("timelock-behind-backup", found, record_checks.after_a_loss(service))
+        return Refusal("timelock-behind-backup", found, record_checks.advice_after_lost_rename(service))
     own = target in [service.record.get(key) for key in OWN_NAMESPACES] and service.same_cluster
-    wrong = timelock_checks.behind_store(service)
+    wrong = timelock_checks.check_timelock_above_store(service)
     if wrong or target not in listed or own or service.request.adopt_namespace:
         return wrong
     found = f"TimeLock has a namespace {target} already, and no record says that it is {service.name}'s."
@@ -138,26 +138,26 @@ def _unusable(service: Service) -> Refusal | None:
 
 
 CHECKS = (
-    node_checks.waiting_to_be_held,
-    node_checks.never_seen,
+    node_checks.note_undone_holds,
+    node_checks.check_down_nodes_were_seen,
     configurations,
-    configuration_checks.harmless_keys,
-    configuration_checks.other_timelock,
-    configuration_checks.namespace_on_record,
-    session_visibility.sessions,
-    store_checks.unreadable,
-    store_checks.never_held_a_bound,
-    store_checks.taken_back_by_hand,
-    store_checks.usable,
-    store_checks.rights,
-    store_checks.record_at_risk,
-    store_checks.replication,
-    store_checks.contradicted,
-    wall_clock_checks.uses_this_store,
-    record_checks.same_store,
-    record_checks.same_group,
-    record_checks.locked,
-    manual_migration.manual_migration,
+    configuration_checks.note_harmless_keys,
+    configuration_checks.check_same_timelock,
+    configuration_checks.check_namespace_on_record,
+    session_visibility.check_sessions_visible,
+    store_checks.check_store_was_read,
+    store_checks.note_began_on_timelock,
+    store_checks.check_not_rolled_back_by_hand,
+    store_checks.check_store_usable,
+    store_checks.check_rights,
+    store_checks.check_record_is_safe,
+    store_checks.check_replication,
+    store_checks.check_bound_is_highest,
+    wall_clock_checks.check_uses_this_store,
+    record_checks.check_same_store,
+    record_checks.check_same_nodes,
+    record_checks.check_not_locked,
+    manual_migration.check_manual_migration,
     timestamp_source,
     new_namespace,
 )

@@ -109,7 +109,7 @@ def timestamp_source(service: Service, _course: Course) -> list:
     if service.invalidated:
         return _old_configuration(service)
     if service.live and service.on_timelock:
-        return [timestamp_source_checks.beside_timelock(service, None if going_on else _AS_STATUS_SAYS)]
+        return [timestamp_source_checks.refuse_live_bound(service, None if going_on else _AS_STATUS_SAYS)]
     if service.state == ACTIVE and service.whole and not (is_back(service) or going_on):
         found = f"The store of {service.name} is active, and no node is on TimeLock."
         do = _GIVE_UP if service.record.began == MIGRATE else None
@@ -145,7 +145,7 @@ def timelock(service: Service, course: Course) -> list:
     if service.request.timelock_is_lost:
         return _lost(service) if service.state is not None and _asks_timelock(service) else []
     if service.state is None or _asks_timelock(service):
-        unusable = timelock_checks.answers(service, course)
+        unusable = timelock_checks.check_timelock_answers(service, course)
         return unusable or (_can_tell(service) if service.state is not None else [])
     return []
 
@@ -179,7 +179,7 @@ def _can_tell(service: Service) -> list:
     ):
         found = f"TimeLock is back with the timestamp {fresh}, but timelock_highest_issued was {named}."
         return [Refusal("reverse-timelock-lost", found, _BRING_IT_ABOVE)]
-    wrong = timelock_checks.behind_store(service)
+    wrong = timelock_checks.check_timelock_above_store(service)
     if wrong and wrong.code == "timelock-behind-backup":
         return [Refusal("reverse-timelock-lost", wrong.found)]
     return [wrong] if wrong else []
@@ -238,27 +238,27 @@ _NO_FORMER = (
 )
 
 CHECKS = (
-    node_checks.waiting_to_be_held,
-    node_checks.never_seen,
-    configuration_checks.disagreement,
-    configuration_checks.harmless_keys,
-    configuration_checks.leaders_are_nodes,
-    configuration_checks.other_timelock,
-    configuration_checks.namespace_on_record,
-    session_visibility.sessions,
-    store_checks.unreadable,
-    store_checks.never_held_a_bound,
-    store_checks.taken_back_by_hand,
-    store_checks.usable,
-    store_checks.rights,
-    store_checks.record_at_risk,
-    store_checks.replication,
-    wall_clock_checks.uses_this_store,
-    wall_clock_checks.timelock_clocks,
-    record_checks.same_store,
-    record_checks.same_group,
-    record_checks.locked,
-    manual_migration.manual_migration,
+    node_checks.note_undone_holds,
+    node_checks.check_down_nodes_were_seen,
+    configuration_checks.check_nodes_agree,
+    configuration_checks.note_harmless_keys,
+    configuration_checks.check_leaders_are_nodes,
+    configuration_checks.check_same_timelock,
+    configuration_checks.check_namespace_on_record,
+    session_visibility.check_sessions_visible,
+    store_checks.check_store_was_read,
+    store_checks.note_began_on_timelock,
+    store_checks.check_not_rolled_back_by_hand,
+    store_checks.check_store_usable,
+    store_checks.check_rights,
+    store_checks.check_record_is_safe,
+    store_checks.check_replication,
+    wall_clock_checks.check_uses_this_store,
+    wall_clock_checks.note_timelock_clocks,
+    record_checks.check_same_store,
+    record_checks.check_same_nodes,
+    record_checks.check_not_locked,
+    manual_migration.check_manual_migration,
     timestamp_source,
     timelock,
     fence.lets_the_old_login_in,

@@ -35,12 +35,12 @@ def _differ(used: list, named: list) -> bool:
     return in_order(used) != in_order(named)
 
 
-def configurations(service: Service, _course: Course) -> list:
+def check_configurations(service: Service, _course: Course) -> list:
     """Refusals where the nodes' configurations differ in more than their servers."""
     return configuration_checks.differences(service.read, ("timelock_servers",))
 
 
-def on_timelock(service: Service, _course: Course) -> list:
+def check_on_timelock(service: Service, _course: Course) -> list:
     """A refusal unless the service and all its nodes are on TimeLock, and no run of another playbook is unfinished."""
     if service.state is None or not service.whole:
         return []
@@ -54,7 +54,7 @@ def on_timelock(service: Service, _course: Course) -> list:
     return []
 
 
-def same_cluster(service: Service, _course: Course) -> list:
+def check_same_cluster(service: Service, _course: Course) -> list:
     """Refusals for nodes that share no server with the new list, so the cluster cannot be proved the same."""
     strange = [
         (node, used)
@@ -76,17 +76,17 @@ def same_cluster(service: Service, _course: Course) -> list:
 _MIGRATE = "Run migrate.yml, which writes the list into its nodes."
 
 CHECKS = (
-    node_checks.serving_unseen,
-    configurations,
-    configuration_checks.namespace_on_record,
-    same_cluster,
-    store_checks.unreadable,
-    store_checks.replication,
-    on_timelock,
-    timestamp_source_checks.not_restarted,
-    record_checks.same_store,
-    record_checks.locked,
-    timelock_checks.answers,
-    timelock_checks.ready,
-    reach_checks.nodes_get_through,
+    node_checks.check_no_node_serves_unseen,
+    check_configurations,
+    configuration_checks.check_namespace_on_record,
+    check_same_cluster,
+    store_checks.check_store_was_read,
+    store_checks.check_replication,
+    check_on_timelock,
+    timestamp_source_checks.check_nodes_restarted,
+    record_checks.check_same_store,
+    record_checks.check_not_locked,
+    timelock_checks.check_timelock_answers,
+    timelock_checks.check_timelock_ready,
+    reach_checks.check_nodes_reach_timelock,
 )

@@ -11,12 +11,12 @@ from collections.abc import Mapping
 from ...addresses import AddressSet, split
 from ...client_config.service_route import DRIVERS_NAME
 from ...refusal import Refusal
-from ...stores.clients.messages import AWAIT_THE_LOCK, advice, entries, holders, like_nodes
-from ...stores.clients.poolers import of_nodes
+from ...stores.clients.messages import AWAIT_THE_LOCK, advice, describe_lock_holders, ignore_entries, named_like_nodes
+from ...stores.clients.poolers import without_spare_poolers
 from ...stores.clients.sessions import STORE
-from ...stores.session_names import words
+from ...stores.session_names import describe_sessions
 from ..facts import MIGRATE, MOVES, RENAME, REVERSE, Course, Node, Service
-from .route import connections, ends_of, is_newer
+from .route import connections, is_newer, local_ends_of
 
 _MOST_SHOWN = 5
 
@@ -27,7 +27,7 @@ def is_postgres(service: Service) -> bool:
     return view["kind"] == STORE or "pooler" in view
 
 
-def hiding_nodes(service: Service) -> Refusal | None:
+def check_no_node_is_ignored(service: Service) -> Refusal | None:
     """A refusal for entries of timelock_ignore_sessions that match the nodes' own sessions.
 
     A node that is still shown has only a second pool under that name, and a forgotten one is shown as well.
@@ -35,8 +35,8 @@ def hiding_nodes(service: Service) -> Refusal | None:
     if not is_postgres(service):
         return None
     told = {_end(one) for one in service.store["sessions"] if "at" not in one}
-    hidden = [node for node in service.nodes if not ends_of(node) & told]
-    ends = set().union(*map(ends_of, hidden))
+    hidden = [node for node in service.nodes if not local_ends_of(node) & told]
+    ends = set().union(*map(local_ends_of, hidden))
     theirs = [one for one in service.store.get("ignored", []) if _end(one) in ends]
     names = _names(service)
     if not any(map(connections, hidden)):
@@ -44,10 +44,10 @@ def hiding_nodes(service: Service) -> Refusal | None:
         own = {(node.config.get("way") or {}).get("application", DRIVERS_NAME) for node in hidden}
         names = [name for name in names if name["application"] in own]
     if hidden:
-        theirs += like_nodes(service.store.get("ignore", []), names)
+        theirs += named_like_nodes(service.store.get("ignore", []), names)
     if not theirs:
         return None
-    found = f"timelock_ignore_sessions matches the nodes' own sessions with {entries(theirs)}"
+    found = f"timelock_ignore_sessions matches the nodes' own sessions with {ignore_entries(theirs)}"
     do = (
         "Take that entry out of the variable. If a pooler's idle connections were the reason for it, the plan then"
         " says what to add."
@@ -55,16 +55,16 @@ def hiding_nodes(service: Service) -> Refusal | None:
     return Refusal("probe-blind", f"{found}, so that a forgotten node would be ignored too.", do)
 
 
-def in_the_way(service: Service, course: Course) -> dict:
+def blocking_sessions(service: Service, course: Course) -> dict:
     """The ``sessions`` and ``locks`` that will end the run in its outage unless they go, and that it cannot end."""
-    hooked = any(node.look.get("has_stop_hook") for node in service.nodes)
+    hooked = any(node.facts.get("has_stop_hook") for node in service.nodes)
     if hooked or course.turns or not _goes_down(service, course):
         return {"sessions": [], "locks": []}
     found = {"sessions": _others(service, course), "locks": _locks(service, course)}
     return {what: [one for one in ones if not _may_be_ended(service, one)] for what, ones in found.items()}
 
 
-def noted(service: Service, course: Course) -> list:
+def note_other_sessions(service: Service, course: Course) -> list:
     """Notes on sessions and locks of others. They may be gone by the service's turn, so the plan does not refuse."""
     if not _goes_down(service, course):
         return []
@@ -79,12 +79,12 @@ def noted(service: Service, course: Course) -> list:
             f" service missing in the inventory? {advice(lasting, _names(service), service.store.get('ignore', []))}"
         )
     if locks:
-        said = f"a lock on the timestamp table must be gone before the outage: {holders(locks)}."
+        said = f"a lock on the timestamp table must be gone before the outage: {describe_lock_holders(locks)}."
         found.append(f"{said} {AWAIT_THE_LOCK}")
     return found
 
 
-def left_out(service: Service, course: Course) -> list:
+def note_ignored_sessions(service: Service, course: Course) -> list:
     """Notes on all that the inventory takes out of the proof that no client is left."""
     if course.todo not in MOVES:
         return []
@@ -92,7 +92,10 @@ def left_out(service: Service, course: Course) -> list:
     known = service.store.get("known_clients")
     found = []
     if ignore:
-        found.append(f"ignored (timelock_ignore_sessions): {entries(ignore)}, now {words(ignored or []) or 'nobody'}")
+        found.append(
+            f"ignored (timelock_ignore_sessions): {ignore_entries(ignore)},"
+            f" now {describe_sessions(ignored or []) or 'nobody'}"
+        )
     if known and service.store["view"]["kind"] != STORE:
         found.append(f"ignored (timelock_kvs_known_clients): every connection from {', '.join(known)}")
     return found
@@ -107,7 +110,7 @@ def _goes_down(service: Service, course: Course) -> bool:
 
 def _names(service: Service) -> list:
     """The names of the nodes' sessions: as the store shows them, and as their configuration has them."""
-    ends = set().union(*map(ends_of, service.nodes))
+    ends = set().union(*map(local_ends_of, service.nodes))
     shown = [one for one in service.store["sessions"] if _end(one) in ends and one["user"] and one["application"]]
     return [*service.store["view"].get("names", []), *shown]
 
@@ -125,12 +128,12 @@ def _others(service: Service, course: Course) -> list:
     sessions = [one for one in service.store["sessions"] if "at" not in one or one["address"] not in known]
     others = [one for one in sessions if not any(_may_be_of(node, one, service) for node in nodes)]
     told = {_end(one) for one in service.store["sessions"]}
-    hidden = [node for node in nodes if not ends_of(node) & told]
+    hidden = [node for node in nodes if not local_ends_of(node) & told]
     if not hidden:
         return others
     logins = {name["user"] for name in _names(service)}
-    theirs = like_nodes(others, _names(service))
-    pooler = of_nodes(service.store["view"].get("pooler"))
+    theirs = named_like_nodes(others, _names(service))
+    pooler = without_spare_poolers(service.store["view"].get("pooler"))
     if (pooler and "consoles" not in pooler) or {node.name for node in hidden} - set(service.store.get("shown", [])):
         # Nobody can tell which of these are a pooler's.
         return [one for one in others if one not in theirs and (one["application"] or one["user"] not in logins)]
@@ -140,8 +143,8 @@ def _others(service: Service, course: Course) -> list:
 
 
 def _may_be_of(node: Node, session: Mapping, service: Service) -> bool:
-    """Whether ``session`` is the node's, or may be one that the node has opened since the look at it."""
-    ends = ends_of(node)
+    """Whether ``session`` is the node's, or may be one that the node has opened since the probe of it."""
+    ends = local_ends_of(node)
     if _end(session) in ends or session["address"] not in {address for address, _port in ends}:
         return _end(session) in ends
     if "at" in session:
@@ -152,7 +155,7 @@ def _may_be_of(node: Node, session: Mapping, service: Service) -> bool:
 def _locks(service: Service, course: Course) -> list:
     """The locks of others on the timestamp table, where the run changes that table. Ignored sessions count too."""
     locks = service.store.get("server", {}).get("locks", []) if course.todo != RENAME else []
-    theirs = like_nodes(locks, _names(service))
+    theirs = named_like_nodes(locks, _names(service))
     return [one for one in locks if one not in theirs and not _is_fenced(service, one)]
 
 
@@ -164,7 +167,7 @@ def _is_fenced(service: Service, session: Mapping) -> bool:
 def _may_be_ended(service: Service, session: Mapping) -> bool:
     """Whether the fence ends ``session``, or it may be that of a unit which stops along with a node."""
     along = [node for node in service.nodes if node.probe.get("stops_along")]
-    addresses = {address for node in along for address, _port in ends_of(node)}
+    addresses = {address for node in along for address, _port in local_ends_of(node)}
     # Behind a proxy every session has the proxy's address.
     anywhere = not session["address"] or ("at" not in session and bool(service.store.get("shown")))
     return _is_fenced(service, session) or (bool(along) and (anywhere or session["address"] in addresses))

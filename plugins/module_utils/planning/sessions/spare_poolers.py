@@ -17,15 +17,15 @@ from typing import NamedTuple
 
 from ...addresses import joined, split
 from ...refusal import Refusal
-from ...route import taken
+from ...route import current_route
 from ...stores.clients.pgbouncer import Console
 from ...stores.clients.poolers import GROUP, PGBOUNCER, PoolerHost, is_loopback
 from ...stores.clients.sessions import HOSTS, behind, with_spare_lists
 from ...stores.postgres.parameters import hosts_of
 from ..checks.reach_checks import NOT_CHECKED
 from ..facts import MIGRATE, MOVES, Course, Node, Service
-from ..node_state import some_of
-from .route import Asked, configured_ports, connections, ends_of
+from ..node_state import abbreviate_names
+from .route import Asked, configured_ports, connections, local_ends_of
 
 VARIABLE = "timelock_kvs_poolers"
 UNNAMED = (
@@ -41,13 +41,13 @@ _USUAL_PORT = 6432
 
 @dataclass
 class Fleet:
-    """What the services of a plan share: all ``nodes``, the ``looks`` at hosts, and the ``kept`` plan, if any.
+    """What the services of a plan share: all ``nodes``, the ``probes`` at hosts, and the ``kept`` plan, if any.
 
     ``silent`` has the refusal of each pooler that has let its time run out, so that no other service waits for it.
     """
 
     nodes: Sequence[Node]
-    looks: Sequence[Mapping]
+    probes: Sequence[Mapping]
     kept: Mapping | None
     silent: dict[str, Refusal] = field(default_factory=dict)
 
@@ -60,7 +60,7 @@ class _Found(NamedTuple):
 
     @property
     def name(self) -> str:
-        return f"{self.host.look['host']}:{self.host.ports[0]}"
+        return f"{self.host.probe['host']}:{self.host.ports[0]}"
 
     @property
     def clients(self) -> set[tuple[str, int]]:
@@ -72,11 +72,11 @@ class _Found(NamedTuple):
 
 
 class SparePoolers:
-    """Those of one service, whose ``store`` is as session_way.followed has left it."""
+    """Those of one service, whose ``store`` is as route.follow_nodes_to_store has left it."""
 
     def __init__(self, service: str, store: Mapping, nodes: Sequence[Node], fleet: Fleet, asked: Asked):
         self._service, self._store, self._nodes, self._fleet, self._asked = service, store, nodes, fleet, asked
-        self._looks = [look for look in fleet.looks if look.get("pooler")]
+        self._probes = [probe for probe in fleet.probes if probe.get("pooler")]
         self._answers: dict[str, Console | Refusal] = {}
         self._consoles: list[str] = []
         self._ports: dict[str, list[int]] = {}
@@ -92,11 +92,11 @@ class SparePoolers:
         self._keep()
         for host, port in hosts_of({"hosts": [one.strip() for one in named], "port": _USUAL_PORT}):
             self._take_named(host, port)
-        for found in (one for look in self._looks if not look["failed"] for one in _poolers_on(look)):
+        for found in (one for probe in self._probes if not probe["failed"] for one in _poolers_on(probe)):
             self._take_found(found)
         # A login that is not root sees no process behind the ports.
-        unseen = [look for look in self._looks if look["failed"] or (look["listening"] and not look["servers"])]
-        self._unasked += [look["host"] for look in unseen]
+        unseen = [probe for probe in self._probes if probe["failed"] or (probe["listening"] and not probe["servers"])]
+        self._unasked += [probe["host"] for probe in unseen]
         unasked = {"unasked": sorted(set(self._unasked))} if self._unasked else {}
         store = {**self._store, "view": {**self._store["view"], **unasked}}
         return self._with_clients(store) if self._consoles or self._ports else store
@@ -116,18 +116,18 @@ class SparePoolers:
         server = joined(host, port)
         if server in self._consoles or server in self._store["view"].get("pooler", {}).get("consoles", []):
             return
-        there = [one for one in self._looks if host in (one["host"], one["address"], *one.get("addresses", []))]
+        there = [one for one in self._probes if host in (one["host"], one["address"], *one.get("addresses", []))]
         if there and isinstance(self._answer(server), Refusal):
             self._watch(there[0]["host"], [port])
         else:
             self._consoles.append(server)
 
     def _take_found(self, found: _Found) -> None:
-        name, ports = found.host.look["host"], found.host.ports
+        name, ports = found.host.probe["host"], found.host.ports
         watched = {*self._store["view"].get("pooler", {}).get("ports", {}).get(name, []), *self._ports.get(name, [])}
         sessions = [*self._store["sessions"], *self._store["ignored"]]
         listed = [one for server in self._consoles for one in getattr(self._answer(server), "clients", [])]
-        shown = _ends([*sessions, *listed]).union(*map(ends_of, self._nodes))
+        shown = _ends([*sessions, *listed]).union(*map(local_ends_of, self._nodes))
         if watched & set(ports) or found.server in self._consoles or found.clients & shown:
             return
         answer = self._answer(found.server) if found.server else None
@@ -138,7 +138,7 @@ class SparePoolers:
                 self._consoles.append(found.server)
                 return
         else:
-            # A session may have closed since the look at the host. That is no excuse if the pooler knows the login.
+            # A session may have closed since the probe of the host. That is no excuse if the pooler knows the login.
             knows_us = isinstance(answer, Refusal) and answer.code == "kvs-denied"
             elsewhere = bool(found.onward - _ends(sessions)) and (self._some_are_unread() or not knows_us)
             will_come = set(ports) & set(configured_ports([one for one in self._others() if not connections(one)]))
@@ -155,7 +155,7 @@ class SparePoolers:
         return [node for node in self._fleet.nodes if node.name not in own]
 
     def _has_other_nodes(self, clients: set[tuple[str, int]]) -> bool:
-        return bool(clients) and any(ends_of(node) & clients for node in self._others())
+        return bool(clients) and any(local_ends_of(node) & clients for node in self._others())
 
     def _some_are_unread(self) -> bool:
         return not all(node.config for node in self._others())
@@ -174,19 +174,19 @@ class SparePoolers:
         return self._answers[server]
 
     def _read(self, server: str) -> Console:
-        """Its list without the nodes, and without a proxy's connections: the nodes' own way must show these."""
+        """Its list without the nodes, and without a proxy's connections: the nodes' own route must show these."""
         answer = self._answer(server)
         if isinstance(answer, Refusal):
             raise answer
-        proxies = [look for look in self._looks if look["host"] in self._store["view"]["hosts"]]
-        relayed = {split(end) for look in proxies for one in look["servers"] for end in one["onward"]}
-        theirs = relayed.union(*map(ends_of, self._nodes))
+        proxies = [probe for probe in self._probes if probe["host"] in self._store["view"]["hosts"]]
+        relayed = {split(end) for probe in proxies for one in probe["servers"] for end in one["onward"]}
+        theirs = relayed.union(*map(local_ends_of, self._nodes))
         return answer._replace(clients=[one for one in answer.clients if not _ends([one]) & theirs])
 
     def _with_clients(self, store: dict) -> dict:
         view = store["view"]
         if self._ports:
-            there = behind({"ports": self._ports, "idle": []}, store, self._looks, [])
+            there = behind({"ports": self._ports, "idle": []}, store, self._probes, [])
             both = {key: sorted({*view[key], *there["view"][key]}) for key in ("addresses", "ports", "hosts", "unseen")}
             store, view = {**store, "sessions": there["sessions"]}, {**view, **both, "kind": HOSTS}
         spare = {"ports": self._ports, "consoles": self._consoles}
@@ -200,17 +200,17 @@ def _ends(sessions: Sequence[Mapping]) -> set[tuple[str, int]]:
     return {(one["address"], one["port"]) for one in sessions}
 
 
-def _poolers_on(look: Mapping) -> Iterator[_Found]:
-    programs = {tuple(one["ports"]): one["program"] for one in look["servers"] if one["program"] in _POOLING}
+def _poolers_on(probe: Mapping) -> Iterator[_Found]:
+    programs = {tuple(one["ports"]): one["program"] for one in probe["servers"] if one["program"] in _POOLING}
     for ports, program in programs.items():
-        yield _Found(PoolerHost(look, list(ports)), _console_of(look, ports) if program == PGBOUNCER else None)
+        yield _Found(PoolerHost(probe, list(ports)), _console_of(probe, ports) if program == PGBOUNCER else None)
 
 
-def _console_of(look: Mapping, ports: Sequence[int]) -> str | None:
+def _console_of(probe: Mapping, ports: Sequence[int]) -> str | None:
     """Where the collection reaches the pooler that listens on ``ports``. The loopback of another host it does not."""
-    is_here = look.get("is_local") and taken().is_straight
-    for address, port in map(split, look["listening"]):
-        host = address if address not in _EVERYWHERE else "127.0.0.1" if is_here else look["address"]
+    is_here = probe.get("is_local") and current_route().is_straight
+    for address, port in map(split, probe["listening"]):
+        host = address if address not in _EVERYWHERE else "127.0.0.1" if is_here else probe["address"]
         if port in ports and (is_here or not is_loopback(address)):
             return joined(host, port)
     return None
@@ -220,7 +220,7 @@ def _is_fenced(store: Mapping, direction: str) -> bool:
     return bool((store.get("fence") or {}).get("new")) and direction == MIGRATE
 
 
-def noted(service: Service, course: Course) -> list[str]:
+def note_spare_poolers(service: Service, course: Course) -> list[str]:
     """Notes on the spare poolers that are asked, and on those that nobody asks."""
     is_fenced = _is_fenced(service.store, service.request.direction)
     if "server" not in service.store or is_fenced or not course.stop or course.todo not in MOVES:
@@ -229,11 +229,12 @@ def noted(service: Service, course: Course) -> list[str]:
     spare, unasked = view.get("pooler", {}).get("spare", {}), view.get("unasked", [])
     asked = [f"{host}:{port}" for host, ports in spare.get("ports", {}).items() for port in ports]
     asked += spare.get("consoles", [])
-    found = [f"its clients are also looked for at the pooler {some_of(asked)}"] if asked else []
+    found = [f"its clients are also looked for at the pooler {abbreviate_names(asked)}"] if asked else []
     if unasked:
         fence = ", or put up a fence (atlasdb_kvs_new_login)" if service.request.direction == MIGRATE else ""
         found.append(
-            f"{NOT_CHECKED}whether a forgotten node idles behind the pooler at {some_of(unasked)} ({GROUP}), which"
-            f" serves others too, or could not be seen. If it leads to this database, name it in {VARIABLE}{fence}"
+            f"{NOT_CHECKED}whether a forgotten node idles behind the pooler at {abbreviate_names(unasked)}"
+            f" ({GROUP}), which serves others too, or could not be seen. If it leads to this database, name it in"
+            f" {VARIABLE}{fence}"
         )
     return found + ([UNNAMED] if course.todo == MIGRATE else [])

@@ -4,7 +4,7 @@
 
 """Checks that the sessions at a store show the service's nodes now, and no other clients.
 
-The same look must later prove that no client is left.
+The same probe must later prove that no client is left.
 """
 
 from __future__ import annotations
@@ -13,14 +13,13 @@ from typing import Callable, Mapping
 
 from ...addresses import AddressSet, Endpoints, split
 from ...refusal import Refusal
-from ...stores.clients.poolers import GROUP, is_loopback, of_nodes, ports_of
+from ...stores.clients.poolers import GROUP, is_loopback, ports_of, without_spare_poolers
 from ...stores.clients.sessions import HOSTS, NODES, STORE, strangers
-from ...stores.session_names import words
+from ...stores.session_names import describe_sessions
 from ..facts import MIGRATE, MOVES, Course, Node, Service
-from . import others as other_sessions
-from . import spare_poolers
-from .others import is_postgres, left_out
-from .route import ends_of
+from . import others as other_sessions, spare_poolers
+from .others import is_postgres, note_ignored_sessions
+from .route import local_ends_of
 
 _LOCALHOST = ("127.0.0.1", "::1")
 """Every host has these addresses, so they identify no client."""
@@ -74,7 +73,7 @@ def other_clients(clients: Mapping, service: str) -> dict:
     }
 
 
-def unidentified(clients: Mapping, service: str) -> list:
+def unidentified_clients(clients: Mapping, service: str) -> list:
     """The other clients of the store that may be ``service`` under another name.
 
     Their store was not read, and their keyspace is not known to differ.
@@ -86,7 +85,7 @@ def unidentified(clients: Mapping, service: str) -> list:
     return [name for name in unread if not own or clients[name]["keyspace"] in (None, own)]
 
 
-def overlooked(view: Mapping | None, names: list) -> str | None:
+def note_overlooked_clients(view: Mapping | None, names: list) -> str | None:
     """A note that a ``view`` of only the service's own hosts cannot see the unidentified services ``names``."""
     if not names or (view or {}).get("kind") != NODES:
         return None
@@ -102,27 +101,31 @@ def _addresses(node: Node) -> set:
     return found or set(node.addresses) - set(_LOCALHOST)
 
 
-def sessions(service: Service, course: Course) -> list:
+def check_sessions_visible(service: Service, course: Course) -> list:
     """Refusals where the store's sessions cannot prove later that the nodes have gone, or show a stranger now.
 
     The operator can accept a missing proof, but not an unknown client.
     """
     if not service.whole or "sessions" not in service.store:
         return []
-    hiding = other_sessions.hiding_nodes(service) if course.stop and course.todo in MOVES else None
-    # Away from TimeLock, a namespace that stays quiet shows that no client is left, whatever the store hides.
+    hiding = other_sessions.check_no_node_is_ignored(service) if course.stop and course.todo in MOVES else None
+    # Away from TimeLock, a namespace that stays idle shows that no client is left, whatever the store hides.
     hard = [hiding] if hiding and service.request.direction == MIGRATE else []
     unprovable = _unprovable(service, course) if not hiding else [] if hard else [hiding]
     found = [*hard, *map(service.request.unless_accepted, unprovable), *_strange(service, course)]
-    found += _behind(service, course) + other_sessions.noted(service, course) + left_out(service, course)
-    return found + spare_poolers.noted(service, course)
+    found += (
+        _behind(service, course)
+        + other_sessions.note_other_sessions(service, course)
+        + note_ignored_sessions(service, course)
+    )
+    return found + spare_poolers.note_spare_poolers(service, course)
 
 
 def _behind(service: Service, course: Course) -> list:
     """A note on what proves that no client is left, if the database does not show the nodes' own connections."""
     if not course.stop or course.todo not in MOVES or not service.store.get("shown"):
         return []
-    pooler = of_nodes(service.store["view"].get("pooler"))
+    pooler = without_spare_poolers(service.store["view"].get("pooler"))
     if not pooler:
         return ["the database shows the nodes under another address, with a session for each of their connections"]
     if "consoles" in pooler:
@@ -147,14 +150,14 @@ def _unprovable(service: Service, course: Course) -> list:
     idle = [
         node.name for node in service.nodes if node.may_be_starting or (node.is_down and not service.must_be_healthy)
     ]
-    hidden = [name for name in blind(service) if name in course.watched and name not in idle]
+    hidden = [name for name in nodes_without_session(service) if name in course.watched and name not in idle]
     found = [_not_shown(service, hidden)] if hidden else []
     pooled = "pooler" in service.store["view"]
     if not course.stop or (_kind(service) == STORE and not pooled):
         return found
     unseen = service.store["view"]["unseen"]
     if unseen:
-        found.append(Refusal("proof-missing", " ".join(unseen), _look_there(service)))
+        found.append(Refusal("proof-missing", " ".join(unseen), _probe_there(service)))
     doubtful = [f"{name}: {why}" for name, why in _doubtful(service).items() if name in course.stop]
     if doubtful:
         said = f"Once stopped, these nodes cannot be told from others: {'; '.join(doubtful)}."
@@ -168,7 +171,7 @@ def _unprovable(service: Service, course: Course) -> list:
     return found
 
 
-def _look_there(service: Service) -> str:
+def _probe_there(service: Service) -> str:
     pooler, unanswered = service.store["view"].get("pooler"), service.store.get("unanswered")
     if pooler is None:
         return _LOOK_THERE
@@ -205,7 +208,7 @@ def _strange(service: Service, course: Course) -> list:
     unknown = [session for session in _unknown(service) if session["address"] not in known]
     if not unknown:
         return []
-    found = f"The store has sessions of clients that the inventory does not know: {words(unknown)}."
+    found = f"The store has sessions of clients that the inventory does not know: {describe_sessions(unknown)}."
     return [Refusal("kvs-session-open", found)]
 
 
@@ -228,7 +231,7 @@ def _own_addresses(service: Service) -> Callable[[Node], set]:
     return lambda node: {split(pair["local"])[0] for pair in node.process.sockets if pair["remote"] in endpoints}
 
 
-def blind(service: Service) -> list:
+def nodes_without_session(service: Service) -> list:
     """The running nodes that are missing from the view of the store's sessions; empty without a view."""
     if not service.whole or "sessions" not in service.store:
         return []
@@ -238,8 +241,8 @@ def blind(service: Service) -> list:
     seen = {(one["address"], one["port"]) for one in service.store["sessions"]}
     if is_postgres(service):
         seen = {(one["address"], one["port"]) for one in service.store["sessions"] if "at" not in one}
-        shown = [] if other_sessions.hiding_nodes(service) else service.store.get("shown", [])
-        return [node.name for node in nodes if not ends_of(node) & seen and node.name not in shown]
+        shown = [] if other_sessions.check_no_node_is_ignored(service) else service.store.get("shown", [])
+        return [node.name for node in nodes if not local_ends_of(node) & seen and node.name not in shown]
     return [node.name for node in nodes if not _is_shown(node, endpoints, seen)]
 
 
@@ -305,11 +308,11 @@ def known_clients(service: Service) -> list:
     return sorted({*service.request.known_clients}.union(*known))
 
 
-def seen_by(service: Service) -> dict:
+def probes_that_see_nodes(service: Service) -> dict:
     """For each node, which probes see it now; ``sessions`` is the store's view."""
     if "sessions" not in service.store or not service.whole:
         return {}
-    hidden = {*blind(service), *_doubtful(service)}
+    hidden = {*nodes_without_session(service), *_doubtful(service)}
     return {
         node.name: {"process": node.running, "sessions": node.running and node.name not in hidden}
         for node in service.nodes
@@ -323,13 +326,13 @@ def sessions_seen(service: Service) -> list:
     """
     recalled = [node.name for node in service.nodes if service.record.unfinished or node.is_down]
     earlier = [name for name in service.record.get("sessions_seen", []) if name in recalled]
-    now = [name for name, proof in seen_by(service).items() if proof["sessions"]]
+    now = [name for name, proof in probes_that_see_nodes(service).items() if proof["sessions"]]
     return [name for name in service.names if name in now or name in earlier]
 
 
 def are_recalled(service: Service) -> bool:
-    """Whether only a finished run has seen sessions of the nodes. Their way to the store may have changed since."""
-    is_seen_now = any(proof["sessions"] for proof in seen_by(service).values())
+    """Whether only a finished run has seen sessions of the nodes. Their route to the store may have changed since."""
+    is_seen_now = any(proof["sessions"] for proof in probes_that_see_nodes(service).values())
     return not is_seen_now and (not service.record.unfinished or bool(service.record.get("sessions_recalled")))
 
 

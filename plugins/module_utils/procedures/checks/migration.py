@@ -10,11 +10,11 @@ from collections.abc import Sequence
 
 from ...bound import ACTIVE, INVALIDATED
 from ...identity import later_identity
-from ...planning.ansible_errors import AGAIN, do_for
+from ...planning.ansible_errors import AGAIN, advice_for
 from ...planning.checks import manual_migration
 from ...planning.checks.client_migration import require_done, require_told, said_since
 from ...planning.checks.numbers import behind, contradiction, of_left_namespace
-from ...planning.facts import REFUSED, never_held
+from ...planning.facts import REFUSED, never_held_a_bound
 from ...planning.service_plan import ServicePlan
 from ...proofs import age
 from ...refusal import CODES, Refusal
@@ -41,9 +41,9 @@ def number_of(store: Result, repairing: str | None = None) -> int:
     return int(store["bound"] if store["state"] == ACTIVE else store["backup"])
 
 
-def _kept(store: Result, repairing: str | None = None) -> int:
+def _number_read_back(store: Result, repairing: str | None = None) -> int:
     """Like number_of, for a store that is read back; 0 if the service began on TimeLock, as occurs only in a rename."""
-    return 0 if never_held(store) else number_of(store, repairing)
+    return 0 if never_held_a_bound(store) else number_of(store, repairing)
 
 
 def require_timelock_above(plan: ServicePlan, fresh: int) -> None:
@@ -75,11 +75,13 @@ def require_succeeded(nodes: Sequence[str], results: Sequence[Result]) -> None:
             raise Refusal("node-lost", f"The node {node} was left out of this step.")
         if result.get("unreachable"):
             found = f"{node} does not answer: {result.get('msg', 'no reason given')}."
-            raise Refusal("node-lost", found, do_for(result, AGAIN))
+            raise Refusal("node-lost", found, advice_for(result, AGAIN))
         if result.get("failed"):
             if result.get("code") in CODES:
                 raise Refusal(result["code"], f"{node}: {result['found']}", result["do"])
-            raise Refusal("node-lost", f"{node} failed: {result.get('msg', 'no reason given')}.", do_for(result, AGAIN))
+            raise Refusal(
+                "node-lost", f"{node} failed: {result.get('msg', 'no reason given')}.", advice_for(result, AGAIN)
+            )
 
 
 def hooks_undone(nodes: Sequence[str], starts: Sequence[Result]) -> list[str]:
@@ -141,14 +143,14 @@ def are_young(proofs: Sequence[Result], max_age: float) -> bool:
     return all(0 <= age(proof["taken"]) <= limit for proof in proofs)
 
 
-def handed_over(plan: ServicePlan, store: Result, expected: Result, fresh: int) -> Result:
+def prove_handover(plan: ServicePlan, store: Result, expected: Result, fresh: int) -> Result:
     """The handover with which clients may start: the store is invalidated at TS, and TimeLock above it.
 
     The lock must still belong to the run that read TS, since the handover is that run's. A store without transactions
     can apply an invalidation after the lock was lost, and the new holder may have found the store active.
     """
     later_identity(expected["identity"], store["identity"])
-    number, ts = _kept(store), _kept(expected, plan.repairing)
+    number, ts = _number_read_back(store), _number_read_back(expected, plan.repairing)
     if store["state"] != INVALIDATED:
         raise Refusal("store-reactivated", f"The store is {store['state']} again, with the bound {number}.")
     if number != ts:
@@ -171,7 +173,7 @@ def handed_over(plan: ServicePlan, store: Result, expected: Result, fresh: int) 
     return {"run_id": run_id, "epoch": epoch, "namespace": record.get("namespace"), "ts": str(ts)}
 
 
-def may_migrate_itself(plan: ServicePlan, evidence: Evidence, expected: Result) -> Start:
+def prove_may_migrate_itself(plan: ServicePlan, evidence: Evidence, expected: Result) -> Start:
     """The handover that lets a client start and invalidate its store itself. The store must still be at TS.
 
     The client's invalidation takes no arguments from us, so this check requires every proof that an invalidation does.
@@ -182,12 +184,12 @@ def may_migrate_itself(plan: ServicePlan, evidence: Evidence, expected: Result) 
     return proved(plan, evidence, plan.nodes if evidence.store["state"] == ACTIVE else None, ts)
 
 
-def migrated_itself(plan: ServicePlan, store: Result, expected: Result, fresh: int) -> Result:
+def prove_migrated_itself(plan: ServicePlan, store: Result, expected: Result, fresh: int) -> Result:
     """Verify that a started client has done the handover as the collection would have. Nothing is taken on trust."""
     ts = number_of(expected)
     require_answer(store, "state", "kvs-unreachable")
     require_done(store, ts)
-    return handed_over(plan, store, expected, fresh)
+    return prove_handover(plan, store, expected, fresh)
 
 
 def require_logged(plan: ServicePlan, log: list[str], log_before: list[str], ts: int) -> None:

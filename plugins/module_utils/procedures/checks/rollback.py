@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from ...bound import ACTIVE, parse_number
 from ...planning.checks.numbers import issued, of_left_namespace
-from ...planning.checks.record_checks import of_another_way
+from ...planning.checks.record_checks import refuse_other_procedure
 from ...planning.facts import MIGRATE
 from ...planning.service_plan import ServicePlan
 from ...refusal import Refusal
@@ -29,7 +29,7 @@ def require_same_procedure(document: Result, direction: str) -> None:
     The plan checks this too, but another run may have held the service between the plan and the lock.
     """
     if document.get("unfinished"):
-        refusal = of_another_way(document.get("direction", MIGRATE), direction, document["service"])
+        refusal = refuse_other_procedure(document.get("direction", MIGRATE), direction, document["service"])
         if refusal:
             raise refusal
 

@@ -13,7 +13,7 @@ from ...planning.service_plan import ServicePlan
 from ...proofs import TAKE_AGAIN, Guard, guard_of, require_offline, require_timelock
 from ...refusal import Refusal
 from ...run.operation import Result
-from ...timelock.cluster import require_quiet
+from ...timelock.cluster import require_idle
 from ..given import Known
 from ..results import ReadBack
 from .rollback import require_above_known
@@ -88,5 +88,5 @@ def renamed(plan: ServicePlan, evidence: Evidence, fresh: int, earlier: Result, 
             "timelock-behind",
             f"TimeLock's fresh timestamp {fresh} is not above TS, the store's bound after the stop, which is {ts}.",
         )
-    require_quiet(earlier, later)
+    require_idle(earlier, later)
     return start

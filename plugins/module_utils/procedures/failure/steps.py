@@ -11,21 +11,10 @@ from ...operations.timestamp_info import timestamp_info
 from ...operations.timestamp_restore import timestamp_restore
 from ...planning.facts import MIGRATE, NEW_LIST
 from ...run.operation import Failed, Result
-from ..coordinator import (
-    Coordinator,
-    ask_timelock,
-    lock_arguments,
-    update_record,
-)
+from ..coordinator import Coordinator, ask_timelock, lock_arguments, update_record
 from ..given import Given
 from ..migrate import invalidate, record_end
-from ..results import (
-    Decision,
-    Forwarded,
-    Invalidated,
-    Left,
-    Released,
-)
+from ..results import Decision, Forwarded, Invalidated, Left, Released
 from . import messages
 from .decision import HALF_RENAMED, IS_INVALIDATED, IS_SHUT_OUT, PUT_BACK, UNTOUCHED, decide
 

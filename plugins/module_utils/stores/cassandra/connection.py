@@ -16,7 +16,7 @@ from collections.abc import Callable
 
 from ...printable import brief
 from ...refusal import Refusal
-from ...route import explained, taken
+from ...route import current_route, with_route_obstacle
 from ...tls.context import client_context
 from ..interface import stray_space
 
@@ -75,7 +75,7 @@ else:
         """A node that is identified by its own address, even if the connection is forwarded."""
 
         def resolve(self):
-            return taken().end_of(self.address, self.port)
+            return current_route().end_of(self.address, self.port)
 
     class _EndPoints(DefaultEndPointFactory):
         """Creates an _EndPoint for each node that the driver discovers through other nodes."""
@@ -136,7 +136,7 @@ class CassandraConnection:
         """
         tls = _tls(self._kvs)
         hosts = self._kvs["hosts"]
-        called = [(address, self.port, host) for host in hosts for address in taken().addresses_of(host)]
+        called = [(address, self.port, host) for host in hosts for address in current_route().addresses_of(host)]
         if not called:
             raise Refusal("kvs-unreachable", f"None of {', '.join(hosts)} has an address.")
         by_address = [_EndPoint(address, port) for address, port, _name in called]
@@ -220,7 +220,7 @@ class CassandraConnection:
         Forwarded connections come from unknown ports of another host. They are recognised by our login and this driver,
         which AtlasDB does not use.
         """
-        if taken().is_straight:
+        if current_route().is_straight:
             own = self.own_addresses()
             return lambda client: (client["address"], client["port"]) in own
         return lambda client: client["application"] == DRIVER_NAME and self.user in (None, client["user"])
@@ -359,7 +359,7 @@ class CassandraConnection:
             stray = stray_space(self._kvs.get("password"))
             return Refusal("kvs-denied", f"{found} {stray[0]}", stray[1]) if stray else Refusal("kvs-denied", found)
         lost = Refusal("kvs-unreachable", f"No connection to {self.where}: {reason}.", self._way_out(reason))
-        return explained(lost, [(host, self.port) for host in self._kvs["hosts"]])
+        return with_route_obstacle(lost, [(host, self.port) for host in self._kvs["hosts"]])
 
     def _way_out(self, reason: str) -> str | None:
         """Advice that is more specific than the default of the refusal's code, or None."""

@@ -22,10 +22,7 @@ from ..bound_changes import (
     require_usable,
 )
 from ..interface import PUNCH_TABLE, Change, Finding, LoginChange, LoginState, Record, Store, unseen
-from . import cluster as cassandra_cluster
-from . import punch as cassandra_punch
-from . import row as cassandra_row
-from . import thrift as cassandra_thrift
+from . import cluster as cassandra_cluster, punch as cassandra_punch, row as cassandra_row, thrift as cassandra_thrift
 from .connection import THRIFT_PORT, CassandraConnection, NotUnderstood, Unsettled
 from .login import CassandraLogins
 from .record import CassandraRecord
@@ -91,7 +88,7 @@ class CassandraStore(Store):
     def other_ports(self, used: set[int]) -> list[Finding]:
         if self._thrift_port not in used:
             return []
-        return cassandra_thrift.same_cluster(self._connection, self._hosts, self._thrift_port)
+        return cassandra_thrift.check_same_cluster(self._connection, self._hosts, self._thrift_port)
 
     def filled_table(self) -> str | None:
         return cassandra_cluster.filled_table(self._connection, self._keyspace)

@@ -17,7 +17,7 @@ from collections.abc import Sequence
 
 from ...printable import brief
 from ...refusal import Refusal
-from ...route import taken
+from ...route import current_route
 from ..interface import ANY_RUN, Finding
 from .connection import ANSWER_SECONDS, CQL_PORT, THRIFT_PORT, CassandraConnection
 
@@ -27,7 +27,7 @@ _MOST_BYTES = 1 << 20
 _CALL, _REPLY = 0x80010001, 0x80010002
 
 
-def same_cluster(connection: CassandraConnection, hosts: Sequence[str], port: int) -> list[Finding]:
+def check_same_cluster(connection: CassandraConnection, hosts: Sequence[str], port: int) -> list[Finding]:
     """A note if the Thrift ``port`` does not answer, unless both ports are the usual ones.
 
     Raises Refusal ``kvs-identity`` if it is of another cluster. Many clusters have one name, so the version of the
@@ -65,7 +65,7 @@ def _by_cql(connection: CassandraConnection) -> tuple[str, set[str]]:
 
 def _by_thrift(tls: ssl.SSLContext | None, host: str, port: int) -> tuple[str, bytes]:
     """The cluster's name, and a reply with the versions of its schema in it, as text. Neither call needs a login."""
-    plain = socket.create_connection(taken().end_of(host, port), CONNECT_SECONDS)
+    plain = socket.create_connection(current_route().end_of(host, port), CONNECT_SECONDS)
     with plain, tls.wrap_socket(plain, server_hostname=host) if tls else plain as wire:
         name = _call(wire, b"describe_cluster_name")[4:-1].decode(errors="replace")
         return name, _call(wire, b"describe_schema_versions")

@@ -33,7 +33,7 @@ AWAIT_THE_LOCK = (
 )
 
 
-def like_nodes(sessions: Sequence[Mapping], names: Sequence[Mapping]) -> list:
+def named_like_nodes(sessions: Sequence[Mapping], names: Sequence[Mapping]) -> list:
     """The ``sessions`` that have one of the nodes' ``names``: a ``user``, and how the ``application`` begins."""
     return [
         one
@@ -45,18 +45,18 @@ def like_nodes(sessions: Sequence[Mapping], names: Sequence[Mapping]) -> list:
 def advice(sessions: Sequence[Mapping], names: Sequence[Mapping], ignored: Sequence[Mapping]) -> str:
     """What to do about ``sessions``. The line to paste keeps what is ``ignored`` already, and never hides a node."""
     named = [one for one in sessions if one["user"]]
-    nodes = like_nodes(named, names)
+    nodes = named_like_nodes(named, names)
     others = [{**one, "application": own_name(one["application"])} for one in named if one not in nodes]
     said = [
         _FIND_IT,
         _LIKE_A_NODE if nodes else "",
         _AT_THE_POOLER if len(named) < len(sessions) else "",
-        _IGNORE_IT.format(entries([*ignored, *others])) if others else "",
+        _IGNORE_IT.format(ignore_entries([*ignored, *others])) if others else "",
     ]
     return " ".join(filter(None, said))
 
 
-def entries(sessions: Sequence[Mapping]) -> str:
+def ignore_entries(sessions: Sequence[Mapping]) -> str:
     """The value of timelock_ignore_sessions that names ``sessions``, as YAML on one line."""
     each = (f"{{user: {_quoted(one['user'])}, application: {_quoted(one['application'])}}}" for one in sessions)
     return f"[{', '.join(dict.fromkeys(each))}]"
@@ -68,7 +68,7 @@ def _quoted(text: str) -> str:
     return tag + ("'" + text.replace("'", "''") + "'" if text.isprintable() else json.dumps(text))
 
 
-def holders(locks: Sequence[Mapping]) -> str:
+def describe_lock_holders(locks: Sequence[Mapping]) -> str:
     """Who holds ``locks``, as text."""
     return "; ".join(
         f"process {one['pid']} of {one['user']} ({one['application'] or 'no name'})"

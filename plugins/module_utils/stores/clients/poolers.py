@@ -6,7 +6,7 @@
 
 A pooler is described by ``ports``, the ports that it serves on each of its hosts, and by ``idle``: the sessions, by
 ``user`` and perhaps ``application``, that it may keep although nobody looks at its clients. It has ``consoles`` instead
-if it lists its clients itself. A look is as in cluster_sessions, with the ``servers`` of its host.
+if it lists its clients itself. A probe is as in clients.sessions, with the ``servers`` of its host.
 
 Under ``spare`` are the ``ports`` and ``consoles`` of the database's other poolers, which no node is seen to use.
 """
@@ -25,38 +25,40 @@ _LOCAL_SOCKET = -1
 
 
 class PoolerHost(NamedTuple):
-    """The look at a host, and the ports that a pooler serves there."""
+    """The probe of a host, and the ports that a pooler serves there."""
 
-    look: Mapping
+    probe: Mapping
     ports: Sequence[int]
 
     @property
     def processes(self) -> list[Mapping]:
-        return [one for one in self.look["servers"] if set(one["ports"]) & set(self.ports)]
+        return [one for one in self.probe["servers"] if set(one["ports"]) & set(self.ports)]
 
     @property
     def is_closed(self) -> bool:
         """Whether something listens on the ports, and the login does not see which process."""
-        return not self.processes and any(split(end)[1] in self.ports for end in self.look["listening"])
+        return not self.processes and any(split(end)[1] in self.ports for end in self.probe["listening"])
 
     @property
     def clients(self) -> list[dict]:
         """The connections to the pooler, as sessions. Any port of its processes may lead to the database."""
         ports = {*self.ports}.union(*(one["ports"] for one in self.processes))
-        ends = [(split(one["remote"]), one["local"]) for one in self.look["sockets"] if split(one["local"])[1] in ports]
+        ends = [
+            (split(one["remote"]), one["local"]) for one in self.probe["sockets"] if split(one["local"])[1] in ports
+        ]
         return [{"user": "", "application": "", "address": end[0], "port": end[1], "at": at} for end, at in ends]
 
     def owns(self, session: Mapping, server: Mapping) -> bool:
-        """Whether ``session`` is the pooler's. It opens sessions at any time, and a look shows none that is younger."""
-        if any(holds(one, self.look, session, server) for one in self.processes):
+        """Whether ``session`` is the pooler's. It opens sessions at any time, and a probe shows no younger one."""
+        if any(is_held_by(one, self.probe, session, server) for one in self.processes):
             return True
         address, seconds = session["address"], session.get("seconds")
-        from_there = bool(address) and (address in self.look["addresses"] or is_loopback(address))
-        return from_there and seconds is not None and seconds < server["taken"]["boot"] - self.look["taken"]["boot"]
+        from_there = bool(address) and (address in self.probe["addresses"] or is_loopback(address))
+        return from_there and seconds is not None and seconds < server["taken"]["boot"] - self.probe["taken"]["boot"]
 
 
 class Clients(NamedTuple):
-    """``sessions`` as in cluster_sessions, the ``hosts`` that were looked at, and sentences on those ``unseen``."""
+    """``sessions`` as in clients.sessions, the ``hosts`` that were looked at, and sentences on those ``unseen``."""
 
     sessions: list[dict]
     hosts: list[PoolerHost]
@@ -69,18 +71,18 @@ def ports_of(pooler: Mapping) -> dict[str, list[int]]:
     return {host: sorted({*own.get(host, []), *spare.get(host, [])}) for host in {**own, **spare}}
 
 
-def of_nodes(pooler: Mapping | None) -> dict | None:
+def without_spare_poolers(pooler: Mapping | None) -> dict | None:
     """``pooler`` without its spare ones; None if the nodes use none."""
     own = {key: value for key, value in (pooler or {}).items() if key != "spare"}
     return own if any(own.values()) else None
 
 
-def clients_behind(pooler: Mapping, told: Sequence[dict], looks: Sequence[Mapping], server: Mapping) -> Clients:
+def clients_behind(pooler: Mapping, told: Sequence[dict], probes: Sequence[Mapping], server: Mapping) -> Clients:
     """The sessions among ``told`` that are not the pooler's own, and the connections to the pooler.
 
     ``server`` has the database's ``address``, and in ``taken`` the stamp at which it had ``told`` its sessions.
     """
-    by_name = {look["host"]: look for look in looks if look.get("pooler")}
+    by_name = {probe["host"]: probe for probe in probes if probe.get("pooler")}
     hosts, unseen = [], []
     for name, ports in ports_of(pooler).items():
         if name not in by_name:
@@ -90,7 +92,7 @@ def clients_behind(pooler: Mapping, told: Sequence[dict], looks: Sequence[Mappin
         else:
             hosts.append(PoolerHost(by_name[name], ports))
     unseen += [
-        f"The login on {host.look['host']} is not root, and does not see which process serves port {host.ports[0]}."
+        f"The login on {host.probe['host']} is not root, and does not see which process serves port {host.ports[0]}."
         for host in hosts
         if host.is_closed
     ]
@@ -106,14 +108,14 @@ def clients_behind(pooler: Mapping, told: Sequence[dict], looks: Sequence[Mappin
     return Clients(direct + pooled, hosts, unseen)
 
 
-def holds(process: Mapping, look: Mapping, session: Mapping, server: Mapping) -> bool:
-    """Whether ``session`` is one that the ``process`` on the host of ``look`` has opened.
+def is_held_by(process: Mapping, probe: Mapping, session: Mapping, server: Mapping) -> bool:
+    """Whether ``session`` is one that the ``process`` on the host of ``probe`` has opened.
 
     A local socket has no address to compare. AtlasDB's driver cannot use one, and PgBouncer on the database's host can.
     """
     if session["port"] == _LOCAL_SOCKET:
         may_be_anywhere = not server["address"] or is_loopback(server["address"])
-        is_here = process["beside_postgres"] if may_be_anywhere else server["address"] in look["addresses"]
+        is_here = process["beside_postgres"] if may_be_anywhere else server["address"] in probe["addresses"]
         return is_here and process["program"] == PGBOUNCER
     return (session["address"], session["port"]) in map(split, process["onward"])
 

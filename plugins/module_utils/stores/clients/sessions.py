@@ -35,7 +35,7 @@ def sessions_of(store: Store, ignore: list, looks: list, pooler: dict | None = N
     A session known only by its socket has an empty ``user`` and ``application``, and the server's endpoint in ``at``.
     ``hosts`` names the hosts whose look counts. ``unseen`` has sentences on the hosts that were not inspected.
     ``ignored`` are the sessions that ``ignore`` names. PostgreSQL adds ``server``, see postgres_server.session_view,
-    and may be behind a ``pooler``, see pooler_sessions.
+    and may be behind a ``pooler``, see clients.poolers.
     """
     view = store.session_view()
     if view["complete"]:
@@ -70,12 +70,12 @@ def behind(pooler: dict, seen: Mapping, looks: Sequence[Mapping], entries: Seque
     """
     clients = clients_behind(pooler, seen["sessions"], looks, seen["server"])
     ends = [*map(split, entries), *(split(one["at"]) for one in clients.sessions if "at" in one)]
-    addresses = {address for address, _port in ends}.union(*(host.look["addresses"] for host in clients.hosts))
+    addresses = {address for address, _port in ends}.union(*(host.probe["addresses"] for host in clients.hosts))
     place = {
         "kind": HOSTS if ports_of(pooler) else STORE,
         "addresses": sorted(addresses),
         "ports": sorted({port for _address, port in ends}.union(*ports_of(pooler).values())),
-        "hosts": sorted(host.look["host"] for host in clients.hosts),
+        "hosts": sorted(host.probe["host"] for host in clients.hosts),
     }
     return {"sessions": clients.sessions, "view": {**seen["view"], **place, "unseen": clients.unseen, "pooler": pooler}}
 

@@ -16,7 +16,7 @@ from functools import partial
 
 from ...printable import brief
 from ...refusal import Refusal
-from ...route import explained
+from ...route import with_route_obstacle
 from ..interface import FateUnknown, stray_space
 from . import standbys as postgres_standbys
 from .parameters import environment, hosts_of, parameters_of
@@ -169,7 +169,7 @@ class PostgresConnection:
 
         def look(cursor) -> postgres_standbys.Standbys:
             as_itself(cursor)
-            return postgres_standbys.look(cursor)
+            return postgres_standbys.read_standbys(cursor)
 
         return self.read(look)
 
@@ -178,7 +178,7 @@ class PostgresConnection:
         try:
             with self.transaction(read_only=False) as cursor:
                 session = _own_session(cursor)
-                standbys = postgres_standbys.look(cursor)
+                standbys = postgres_standbys.read_standbys(cursor)
                 if standbys.away():
                     raise _StandbyAway(postgres_standbys.AWAY, standbys.away())
                 cursor.execute("RESET ROLE")
@@ -296,7 +296,7 @@ class PostgresConnection:
             return Refusal("kvs-identity", f"None of {self.where} is a primary: {reason}.")
         do = self._of_certificate(said) or _to_get_in(said)
         lost = Refusal("kvs-unreachable", f"No connection to {self.where}: {reason}.", do)
-        return explained(lost, hosts_of(self._kvs))
+        return with_route_obstacle(lost, hosts_of(self._kvs))
 
     def _of_certificate(self, reason: str) -> str | None:
         """What to do about a certificate that was not accepted, without verifying less than the service does."""

@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from ...refusal import Refusal
-from ...route import taken
+from ...route import current_route
 
 DEFAULT_PORT = 5432
 VERIFYING = ("verify-ca", "verify-full")
@@ -58,7 +58,7 @@ def parameters_of(kvs: dict) -> dict[str, str | int]:
     Raises Refusal: ``config-invalid`` for an invalid host, ``kvs-unreachable`` for a file missing on this machine.
     """
     hosts, mode = hosts_of(kvs), sslmode_of(kvs)
-    ends = [taken().end_of(host, port) for host, port in hosts]
+    ends = [current_route().end_of(host, port) for host, port in hosts]
     verifying = mode in VERIFYING
     if verifying and not kvs.get("ca_path"):
         raise Refusal(

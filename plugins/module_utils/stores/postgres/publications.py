@@ -97,7 +97,7 @@ def _table(cursor: Cursor, oid: int | None) -> _Table | None:
     return None
 
 
-def let_update(cursor: Cursor, oid: int | None) -> None:
+def allow_updates(cursor: Cursor, oid: int | None) -> None:
     """Give the table of a live bound a replica identity if it is published without one, and so refuses updates."""
     table = _table(cursor, oid)
     if table and table.column == LIVE and table.refuses_updates and not table.unlist_columns:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from ...addresses import joined, spelled
 from ...refusal import Refusal
-from ...route import taken
+from ...route import current_route
 from ..session_names import is_named, own_name
 from .connection import APPLICATION_NAME, as_itself, server_of
 from .withheld import POSITION, STARTED, is_standby, rows_of, value_of
@@ -58,7 +58,7 @@ def session_view(cursor, hosts: list[tuple[str, int]], table: int | None) -> dic
     info = cursor.connection.info
     ours = [one for one in hosts if one[0] == info.host]
     ours = [one for one in ours if one[1] == info.port] or ours
-    entries = [_endpoint(each, number) for host, number in ours for each in taken().addresses_of(host)]
+    entries = [_endpoint(each, number) for host, number in ours for each in current_route().addresses_of(host)]
     # A pooler greets its client with a process number of its own invention. A proxy passes the server's on.
     straight = (entries if pid == info.backend_pid else []) + ([_endpoint(address, port)] if address else [])
     server = {"address": address, "entries": entries, "straight": straight, "locks": _locks(cursor, table)}

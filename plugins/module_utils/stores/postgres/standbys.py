@@ -116,7 +116,7 @@ class Standbys:
         return [Finding(ANY_RUN, found, do)] if hidden and self.position is not None else []
 
 
-def look(cursor: Cursor) -> Standbys:
+def read_standbys(cursor: Cursor) -> Standbys:
     """Those that are connected, and the slots of standbys that are not. Writes nothing."""
     rows = rows_of(
         cursor,

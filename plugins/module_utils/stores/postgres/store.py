@@ -33,14 +33,16 @@ from ..interface import (
     Store,
     unseen,
 )
-from ..session_names import words
-from . import login as postgres_login
-from . import publications as postgres_publications
-from . import punch as postgres_punch
-from . import record as postgres_record
-from . import server as postgres_server
-from . import table as postgres_table
-from . import withheld as postgres_withheld
+from ..session_names import describe_sessions
+from . import (
+    login as postgres_login,
+    publications as postgres_publications,
+    punch as postgres_punch,
+    record as postgres_record,
+    server as postgres_server,
+    table as postgres_table,
+    withheld as postgres_withheld,
+)
 from .connection import ConnectionLost, PostgresConnection
 from .parameters import hosts_of
 from .table import LEGACY, LIVE, Place
@@ -195,7 +197,7 @@ class PostgresStore(Store):
             wanted = next_bound(state, at_least, postgres_record.read(cursor, self._record_key(place)))
             if state.state == INVALIDATED:
                 postgres_table.rename(cursor, place, self._table, LEGACY, LIVE)
-            postgres_publications.let_update(cursor, place.oid)
+            postgres_publications.allow_updates(cursor, place.oid)
             postgres_table.write(cursor, place, self._table, wanted, state.empty_table)
             if guarded and not state.guarded:
                 postgres_table.guard(cursor, place, self._table)
@@ -261,7 +263,7 @@ class PostgresStore(Store):
             key = self._record_key(place)
             record = postgres_record.take_lock(cursor, key, holder, service, take_over, above, planned)
             # A node that is put back begins with a new block of timestamps.
-            postgres_publications.let_update(cursor, place.oid)
+            postgres_publications.allow_updates(cursor, place.oid)
             return record
 
         return self._repeatable(work)
@@ -320,7 +322,7 @@ class PostgresStore(Store):
             ended += [session for session in found if session not in ended]
             quiet = 0 if found else quiet + 1
             if found and time.monotonic() > deadline:
-                raise Refusal("fence-open", f"Sessions of {login} do not end: {words(found)}.")
+                raise Refusal("fence-open", f"Sessions of {login} do not end: {describe_sessions(found)}.")
             time.sleep(0.1)
         return ended
 

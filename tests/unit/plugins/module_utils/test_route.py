@@ -11,7 +11,12 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.route import Way, explained, taken, taking
+from ansible_collections.atlasdb.timelock.plugins.module_utils.route import (
+    Route,
+    current_route,
+    using_route,
+    with_route_obstacle,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.parameters import parameters_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import transport
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.servers import find_listed, parse_servers
@@ -19,7 +24,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.servers 
 KVS = {"hosts": ["db-1", "db-2:5433"], "user": "orders", "database": "orders"}
 
 
-class Detour(Way):
+class Detour(Route):
     """Everything is at one port of this machine, and names are known elsewhere."""
 
     is_straight = False
@@ -42,7 +47,7 @@ class Detour(Way):
 def test_a_database_keeps_its_names_and_is_connected_to_where_the_way_begins():
     straight = parameters_of(KVS)
     assert (straight["host"], straight["port"], straight["hostaddr"]) == ("db-1,db-2", "5432,5433", "")
-    with taking(Detour(4000)):
+    with using_route(Detour(4000)):
         found = parameters_of(KVS)
     assert (found["host"], found["port"], found["hostaddr"]) == ("db-1,db-2", "4000,4001", "127.0.0.1,127.0.0.1")
 
@@ -64,7 +69,7 @@ def test_timelock_is_asked_by_its_name_wherever_the_way_begins():
     (server,) = parse_servers(["http://timelock-1.invalid:8421"])
     with HTTPServer(("127.0.0.1", 0), Answering) as here:
         threading.Thread(target=here.handle_request, daemon=True).start()
-        with taking(Detour(here.server_port)):
+        with using_route(Detour(here.server_port)):
             request = transport.Request("GET", "/leader/ping", 200, transport.parse_bool)
             answer = transport.Transport(None, 5).ask(server, request, transport.Deadline(5))
     assert (answer.kind, answer.value, heard) == (transport.ANSWERED, True, ["timelock-1.invalid:8421"])
@@ -74,23 +79,23 @@ def test_a_server_that_another_one_names_is_known_by_the_addresses_that_the_way_
     servers = parse_servers(["https://10.1.0.7:8421"])
     (named,) = parse_servers(["https://timelock-1.invalid:8421"])
     assert find_listed(servers, named) is None
-    with taking(Detour()):
+    with using_route(Detour()):
         assert find_listed(servers, named) == servers[0]
 
 
 def test_a_refusal_tells_what_is_in_the_way_and_what_to_do_about_it():
     lost = Refusal("kvs-unreachable", "No connection.")
     places = [("db-1", 5432), ("db-2", 5433)]
-    assert explained(lost, places) is lost
-    with taking(Detour()):
-        told = explained(lost, places)
+    assert with_route_obstacle(lost, places) is lost
+    with using_route(Detour()):
+        told = with_route_obstacle(lost, places)
     assert (told.code, told.found, told.do) == (
         "kvs-unreachable", "No connection. gate has no way there.", "Give it one.",
     )  # fmt: skip
 
 
 def test_the_way_before_is_taken_again_after_an_error():
-    before = taken()
-    with pytest.raises(ValueError), taking(Detour()):
+    before = current_route()
+    with pytest.raises(ValueError), using_route(Detour()):
         raise ValueError
-    assert taken() is before
+    assert current_route() is before

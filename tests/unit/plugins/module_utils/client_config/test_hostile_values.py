@@ -17,8 +17,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.ren
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import TimelockBlock, to_timelock
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import CODES, Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.hostile import NAMES, TEXTS
-from hypothesis import assume, example, given
-from hypothesis import strategies as st
+from hypothesis import assume, example, given, strategies as st
 
 yaml = pytest.importorskip("yaml")
 

@@ -19,14 +19,13 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.rea
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.redaction import MASK, mask
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.renaming import to_namespace
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reversal import Former, to_embedded
-from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.server_list import to_servers
+from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.server_list import replace_servers
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.templated import templated
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import TimelockBlock, to_timelock
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.sizes import CONFIGURATION
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.conftest import LEADER, POSTGRES
-from hypothesis import given
-from hypothesis import strategies as st
+from hypothesis import given, strategies as st
 
 ABOUT = {"version": "0.905.0", "timelock": TimelockBlock(["https://tl-1:8421"], {"trust_store_path": "/trust.pem"})}
 USUAL = POSTGRES + LEADER
@@ -61,7 +60,7 @@ def every_way(text: str) -> None:
     assert to_embedded(moved, None, Former(text), **ABOUT).install_text == text
     assert to_embedded(moved + "\n# since\n", None, Former(text), **ABOUT).changed_files == ["install"]
     assert to_namespace(moved, None, "shop", version=ABOUT["version"]).changed_files == ["install"]
-    assert to_servers(moved, None, ["https://tl-2:8421"]).changed_files == ["install"]
+    assert replace_servers(moved, None, ["https://tl-2:8421"]).changed_files == ["install"]
     assert templated(before, text, moved.replace("0\n", "0 # tenth\n"), None, **ABOUT).changed_files == ["install"]
 
 

@@ -20,8 +20,7 @@ from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client
     plain,
     spelt,
 )
-from hypothesis import event, given
-from hypothesis import strategies as st
+from hypothesis import event, given, strategies as st
 
 FLAG = "enableNonstandardAndPossiblyErrorProneTopologyAllowDifferentKvsAndTimelockNamespaces"
 NAMES = spelt("orders", "shop") | spelt("orders", "shop") | spelt("Shop-1", "a_b", *ODD_TEXTS)

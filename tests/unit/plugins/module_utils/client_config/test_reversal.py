@@ -9,10 +9,7 @@ from __future__ import annotations
 import pytest
 import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reversal import Former, to_embedded
-from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import (
-    TimelockBlock,
-    to_timelock,
-)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import TimelockBlock, to_timelock
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
 BLOCK = TimelockBlock(["https://tl-1:8421"], {"trust_store_path": "/trust.pem"})

@@ -22,8 +22,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.by_
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service import Service
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from hypothesis import example, given
-from hypothesis import strategies as st
+from hypothesis import example, given, strategies as st
 
 SHA256 = "ab" * 32
 NASTY = [

@@ -42,7 +42,7 @@ def asked(monkeypatch, quorum=True, refusal=None, check_mode=False, **more):
         return {"nodes": [], "namespaces": timelock.namespaces()}
 
     monkeypatch.setattr(fleet_plan, "open_timelock", lambda params: Listing(quorum))
-    monkeypatch.setattr(fleet_plan, "look", look)
+    monkeypatch.setattr(fleet_plan, "probe_cluster", look)
     nodes = [fleets.node(number, look=fleets.look(number, "timelock")) for number in (1, 2, 3)]
     settings = {**fleets.settings(), "direction": "reverse", "fresh_timestamps": False, "rename_to": None}
     settings.update(rehearsal=None, automatic=False, own_run=None)

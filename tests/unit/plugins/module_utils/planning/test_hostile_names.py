@@ -18,8 +18,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.waves im
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import CODES, Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.hostile import NAMES, TEXTS
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
-from hypothesis import example, given
-from hypothesis import strategies as st
+from hypothesis import example, given, strategies as st
 
 WAYS = ("migrate", "reverse", "rename")
 

@@ -18,9 +18,9 @@ TASKS = ROOT / "roles/timelock/tasks"
 
 
 def test_a_run_is_known_by_its_plan_and_a_clients_own_migration_by_the_step_that_it_came_to():
-    assert steps.way_of("migrate", ["prepare", "stop"]) == "migrate"
-    assert steps.way_of("migrate", ["prepare", "own_migration", "put_back"]) == "automated"
-    assert steps.way_of("reverse", ["prepare", "quiet_stop"]) == "reverse"
+    assert steps.procedure_taken("migrate", ["prepare", "stop"]) == "migrate"
+    assert steps.procedure_taken("migrate", ["prepare", "own_migration", "put_back"]) == "automated"
+    assert steps.procedure_taken("reverse", ["prepare", "quiet_stop"]) == "reverse"
 
 
 @pytest.mark.parametrize(
@@ -51,7 +51,7 @@ def test_a_step_is_called_by_its_number_on_its_way(step, way, title):
 )
 def test_a_service_takes_the_way_of_its_plan(plan, repair, way):
     services = {"orders": {"todo": "migrate", "migration": "manual", "rehearsal": None, **plan}}
-    assert steps.service_ways(services, repair).get("orders") == way
+    assert steps.procedures_by_service(services, repair).get("orders") == way
 
 
 def tasks(name):
@@ -60,19 +60,19 @@ def tasks(name):
 
 def entries(way):
     """The entries of a way's file that belong to a step."""
-    (file,) = steps.for_role(way)["files"]
+    (file,) = steps.steps_for_role(way)["files"]
     return [entry for entry in tasks(f"{file}.yml") if "timelock_step" in entry.get("vars", {})]
 
 
-@pytest.mark.parametrize("way", steps.WAYS)
+@pytest.mark.parametrize("way", steps.PROCEDURES)
 def test_the_file_of_a_way_lists_its_steps_in_their_order_and_by_the_titles_that_a_run_prints(way):
     taken = [step for step, _parts in groupby(entry["vars"]["timelock_step"] for entry in entries(way))]
-    assert taken == [*steps.WAYS[way], steps.PUT_BACK]
+    assert taken == [*steps.PROCEDURES[way], steps.PUT_BACK]
     titled = {entry["vars"]["timelock_step"]: entry["name"] for entry in entries(way) if entry["name"][0] == "("}
-    assert titled == steps.for_role(way)["titles"]
+    assert titled == steps.steps_for_role(way)["titles"]
 
 
-@pytest.mark.parametrize("way", steps.WAYS)
+@pytest.mark.parametrize("way", steps.PROCEDURES)
 def test_every_step_is_skipped_after_a_failure_and_notes_its_own_by_one_rescue(way):
     for entry in entries(way):
         if entry["vars"]["timelock_step"] != steps.PUT_BACK:

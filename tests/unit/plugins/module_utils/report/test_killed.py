@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.holder import holder_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import with_plan
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.run_reports import write_of_killed
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.run_reports import write_killed_runs_reports
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.report import runs
 
 SETTINGS = {"playbook": "migrate.yml", "server_version": "0.905.0", "validate_certs": True}
@@ -43,23 +43,23 @@ def killed_in(folder, step, holder=GONE, plan=True):
 )
 def test_it_says_in_which_step_the_run_ended_and_which_nodes_are_down(tmp_path, step, outcome, left):
     ended = killed_in(tmp_path, step)
-    (page,) = map(Path, write_of_killed(str(tmp_path)))
+    (page,) = map(Path, write_killed_runs_reports(str(tmp_path)))
     report = json.loads((tmp_path / f"{runs.RUN_ID}.json").read_text())
     end = report["services"]["orders"]["end"]
     assert (end["outcome"], end["failure"]["step"], end["left"]) == (outcome, step, left)
     assert (report["ended"], report["by"]["user"], report["playbook"]) == (ended, "alice@ops-1", "migrate.yml")
     assert left in page.read_text(encoding="utf-8")
-    assert write_of_killed(str(tmp_path)) == []
+    assert write_killed_runs_reports(str(tmp_path)) == []
 
 
 def test_nothing_is_written_of_a_run_that_lives_or_whose_journal_has_no_plan(tmp_path):
     killed_in(tmp_path, "invalidate", holder=holder_of(runs.RUN_ID, os.getpid()))
-    assert write_of_killed(str(tmp_path)) == []
+    assert write_killed_runs_reports(str(tmp_path)) == []
     (journal,) = tmp_path.iterdir()
     last = json.loads(journal.read_text().splitlines()[-1])
     with journal.open("a") as file:
         file.write(json.dumps({**last, "holder": GONE}) + "\n")
-    assert write_of_killed(str(tmp_path)) == [], "another service of it has a process that lives"
+    assert write_killed_runs_reports(str(tmp_path)) == [], "another service of it has a process that lives"
     killed_in(tmp_path, "invalidate", plan=False)
-    assert write_of_killed(str(tmp_path)) == []
-    assert write_of_killed(str(tmp_path / "nowhere")) == []
+    assert write_killed_runs_reports(str(tmp_path)) == []
+    assert write_killed_runs_reports(str(tmp_path / "nowhere")) == []

@@ -14,8 +14,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.server import gat
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server.plan import plan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import remedies
 from ansible_collections.atlasdb.timelock.tests.unit.hostile import TEXTS
-from hypothesis import given
-from hypothesis import strategies as st
+from hypothesis import given, strategies as st
 
 NAMES = ["tl-1", "tl-2", "tl-3"]
 MEMBERS = [f"{name}:8421" for name in NAMES]

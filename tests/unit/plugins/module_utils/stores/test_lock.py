@@ -16,8 +16,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.lock impor
     noted,
     require_guard,
 )
-from hypothesis import HealthCheck, given, settings
-from hypothesis import strategies as st
+from hypothesis import HealthCheck, given, settings, strategies as st
 
 # A machine that is busy with other tests is slow, and no mistake of ours.
 PATIENT = settings(deadline=None, suppress_health_check=[HealthCheck.too_slow])

@@ -10,8 +10,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import punch as cassandra_punch
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import Punch, key_of, millis_of, newest_of
-from hypothesis import given
-from hypothesis import strategies as st
+from hypothesis import given, strategies as st
 
 MINUTE = 60_000
 NOW = 1_790_000_000_000

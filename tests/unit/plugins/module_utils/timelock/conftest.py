@@ -19,8 +19,11 @@ from urllib.parse import parse_qs, urlsplit
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils import proofs
-from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import cluster as cluster_module
-from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import exchange, transport
+from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import (
+    cluster as cluster_module,
+    exchange,
+    transport,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.client import TimeLock
 
 LOST = "lost"

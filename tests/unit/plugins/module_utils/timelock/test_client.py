@@ -8,8 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import LARGEST_BOUND
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import client as client_module
-from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import remedies
+from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import client as client_module, remedies
 
 FRESH = "/timestamp/fresh-timestamp"
 FORWARD = "/timestamp-management/fast-forward"

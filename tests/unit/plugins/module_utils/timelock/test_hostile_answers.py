@@ -15,8 +15,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Re
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import client, transport
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.servers import parse_server
 from ansible_collections.atlasdb.timelock.tests.unit.hostile import NASTY, TEXTS
-from hypothesis import example, given
-from hypothesis import strategies as st
+from hypothesis import example, given, strategies as st
 
 SERVER = parse_server("https://tl-1:8421")
 FRESH = transport.Request("POST", "/orders/timestamp/fresh-timestamp", 200, transport.parse_long)

@@ -9,7 +9,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils import proofs
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import LARGEST_BOUND
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.cluster import bring_above, look
+from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.cluster import bring_above, probe_cluster
 
 FRESH = "/timestamp/fresh-timestamp"
 FORWARD = "/timestamp-management/fast-forward"
@@ -27,7 +27,7 @@ def refusal(call, *args, **kwargs):
 
 def test_a_look_creates_nothing(cluster, client):
     cluster.highest["billing"] = 3
-    found = look(client(cluster.urls))
+    found = probe_cluster(client(cluster.urls))
     assert found["leader"] == cluster.urls[0]
     assert found["quorum"] == 2
     assert found["namespaces"] == ["billing"]
@@ -38,7 +38,7 @@ def test_a_look_creates_nothing(cluster, client):
 
 def test_a_look_with_a_fresh_timestamp_asks_every_server_and_consumes_one(cluster, client):
     cluster.highest["orders"] = 41
-    found = look(client(cluster.urls), "orders")
+    found = probe_cluster(client(cluster.urls), "orders")
     assert found["fresh_timestamp"] == 42
     assert found["asked"] is True
     assert len(cluster.asked("/orders/timestamp-management/ping")) == 3
@@ -46,28 +46,28 @@ def test_a_look_with_a_fresh_timestamp_asks_every_server_and_consumes_one(cluste
 
 
 def test_a_look_says_which_namespaces_there_were_before_it_asked(cluster, client):
-    assert look(client(cluster.urls), "orders")["namespaces"] == []
+    assert probe_cluster(client(cluster.urls), "orders")["namespaces"] == []
     assert list(cluster.highest) == ["orders"]
 
 
 @pytest.mark.parametrize("page", [(200, {"Content-Type": "text/html"}, "<html>"), (404, {}, "")])
 def test_a_look_refuses_even_one_server_that_is_not_timelock(cluster, client, page):
     cluster.script(2, "", page)
-    refused = refusal(look, client(cluster.urls))
+    refused = refusal(probe_cluster, client(cluster.urls))
     assert refused.code == "timelock-not-timelock"
     assert cluster.urls[2] in refused.found
 
 
 def test_a_look_with_a_fresh_timestamp_reports_such_a_server_beside_the_leader(cluster, client):
     cluster.script(2, "", (404, {}, ""))
-    found = look(client(cluster.urls), "orders")
+    found = probe_cluster(client(cluster.urls), "orders")
     assert (found["leader"], found["fresh_timestamp"]) == (cluster.urls[0], 1)
     assert [node["code"] for node in found["nodes"]] == [None, None, "timelock-not-timelock"]
 
 
 def test_a_look_refuses_two_addresses_of_one_server(cluster, client):
     cluster.uuids[2] = cluster.uuids[1]
-    refused = refusal(look, client(cluster.urls))
+    refused = refusal(probe_cluster, client(cluster.urls))
     assert refused.code == "timelock-clusters-differ"
     assert cluster.urls[1] in refused.found
     assert cluster.urls[2] in refused.found

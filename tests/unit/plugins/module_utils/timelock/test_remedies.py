@@ -11,14 +11,14 @@ import socket
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import CODES, Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import remedies
-from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.cluster import look
+from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.cluster import probe_cluster
 
 NOT_LEADING = (503, {}, "")
 
 
 def refused(timelock, namespace=None):
     with pytest.raises(Refusal) as raised:
-        look(timelock, namespace)
+        probe_cluster(timelock, namespace)
     return raised.value
 
 
@@ -26,7 +26,7 @@ def refused(timelock, namespace=None):
 def test_slow_servers_are_told_by_the_timeout_and_a_longer_one_helps(cluster, client, path):
     cluster.slow_down(path, 32.0)
     assert refused(client(cluster.urls, deadline=30.0), "orders").do.startswith("Raise timelock_timeout,")
-    assert look(client(cluster.urls, deadline=300.0), "orders")["leader"] == cluster.urls[0]
+    assert probe_cluster(client(cluster.urls, deadline=300.0), "orders")["leader"] == cluster.urls[0]
 
 
 def test_an_election_that_outlasts_the_timeout_names_it(cluster, client):

@@ -8,13 +8,16 @@ from __future__ import annotations
 
 import pytest
 from ansible.parsing.splitter import parse_kv
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.misspelt_options import misspelt, warnings_of
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.misspelt_options import (
+    find_misspelt,
+    warnings_of,
+)
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.option_kinds import OPTION_NAMES
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.variable_places import EXTRA, Place
 
 
 def given(where=EXTRA, **variables):
-    return misspelt([Place(where, None, (), 0, variables)])
+    return find_misspelt([Place(where, None, (), 0, variables)])
 
 
 @pytest.mark.parametrize(

@@ -11,7 +11,7 @@ import subprocess
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.command_line import command_on, typed
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.command_line import command_as_called, command_on
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 NAMES = ["n$(echo)", "n`echo`", "n$HOME", "a'b", 'a"b', "a;echo", "a\\b", "-x"]
@@ -34,7 +34,7 @@ def test_the_command_that_status_names_has_hosts_and_what_is_on_record_as_they_a
         settings = fleets.settings(playing=[name])
         held = {**fleets.nodes("held timelock")[0], "name": name}
         plan = plan_fleet([held], {"orders": store}, {"refusals": [], "namespaces": ["orders"]}, settings)
-        return arguments(typed(fleet_status(plan)["services"]["orders"]["then"], {}))[2:]
+        return arguments(command_as_called(fleet_status(plan)["services"]["orders"]["then"], {}))[2:]
 
     assert pasted(direction="reverse") == limit(name)
     assert pasted(direction="rename", rename_to=name) == ["-e", f"timelock_rename_to={name}", *limit(name)]
@@ -42,6 +42,6 @@ def test_the_command_that_status_names_has_hosts_and_what_is_on_record_as_they_a
 
 @pytest.mark.parametrize("name", NAMES)
 def test_so_have_the_command_that_goes_on_and_one_for_another_host(name):
-    again = typed("migrate.yml", {"subset": name, "inventory": [f"./{name}"]})
+    again = command_as_called("migrate.yml", {"subset": name, "inventory": [f"./{name}"]})
     assert arguments(again) == ["ansible-playbook", "-i", f"./{name}", "atlasdb.timelock.migrate", *limit(name)]
     assert arguments(command_on("jump", f"nc {name}"))[-1] == f"nc {name}"

@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible import constants
 from ansible.cli.arguments import option_helpers
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.command_line import typed
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.command_line import command_as_called
 
 
 @pytest.mark.parametrize(
@@ -44,7 +44,7 @@ def test_the_command_is_that_of_the_playbook_which_was_called(monkeypatch, tmp_p
     for name in ("migrate", "reverse", "repair"):
         (tmp_path / f"playbooks/{name}.yml").touch()
     monkeypatch.chdir(tmp_path)
-    assert typed(do, called) == expected
+    assert command_as_called(do, called) == expected
 
 
 @pytest.mark.parametrize(
@@ -60,16 +60,18 @@ def test_the_command_gets_into_hosts_and_vaults_as_the_call_did(options):
     parser = option_helpers.create_base_parser("ansible-playbook")
     for add in (option_helpers.add_connect_options, option_helpers.add_runas_options, option_helpers.add_vault_options):
         add(parser)
-    command = typed("migrate.yml", vars(parser.parse_args(options.split())))
+    command = command_as_called("migrate.yml", vars(parser.parse_args(options.split())))
     assert command.split() == ["ansible-playbook", *options.split(), "atlasdb.timelock.migrate"]
 
 
 def test_the_configured_inventory_is_left_out_only_if_it_is_the_only_one(monkeypatch):
     monkeypatch.setattr(constants, "DEFAULT_HOST_LIST", ["/srv/hosts"])
-    assert "-i" not in typed("migrate.yml", {"inventory": ("/srv/hosts",)})
-    assert "-i /srv/hosts -i /srv/more" in typed("migrate.yml", {"inventory": ("/srv/hosts", "/srv/more")})
+    assert "-i" not in command_as_called("migrate.yml", {"inventory": ("/srv/hosts",)})
+    assert "-i /srv/hosts -i /srv/more" in command_as_called("migrate.yml", {"inventory": ("/srv/hosts", "/srv/more")})
 
 
 def test_a_migrate_yml_beside_the_users_own_playbook_is_not_taken_for_ours(tmp_path):
     (tmp_path / "migrate.yml").touch()
-    assert typed("migrate.yml", {"args": (str(tmp_path / "site.yml"),)}).endswith(" atlasdb.timelock.migrate")
+    assert command_as_called("migrate.yml", {"args": (str(tmp_path / "site.yml"),)}).endswith(
+        " atlasdb.timelock.migrate"
+    )

@@ -16,8 +16,7 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.report_page impor
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.report_page.page import page
 from ansible_collections.atlasdb.timelock.tests.unit.hostile import NAMES
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.report import runs
-from hypothesis import given, settings
-from hypothesis import strategies as st
+from hypothesis import given, settings, strategies as st
 
 OURS = ("time", "effect", "look", "came", "step", "kind", "state", "todo", "outcome", "source", "run_id", "taken")
 """Keys whose words are the collection's own."""

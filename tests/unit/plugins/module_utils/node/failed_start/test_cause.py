@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.masking import MASK, secrets_in, secrets_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.masking import MASK, secrets_in, secrets_in_environment
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.cause import excerpt
 
 
@@ -37,7 +37,7 @@ def test_a_secret_that_only_the_log_knows_is_masked_by_its_place():
 
 def test_of_the_environment_only_paths_and_short_words_are_shown():
     environment = {"JAVA_HOME": "/usr/lib/jvm", "STAGE": "prod", "ID": "0123-4567", "DB_PW": "abc", "K": "/x9Z/qq+A"}
-    line = excerpt(" ".join(environment.values()), secrets_of(environment))
+    line = excerpt(" ".join(environment.values()), secrets_in_environment(environment))
     assert line == f"/usr/lib/jvm prod {MASK} {MASK} {MASK}"
 
 

@@ -5,7 +5,12 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.rewriting import CHANGED, SAME, UNDONE, judge
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.rewriting import (
+    CHANGED,
+    SAME,
+    UNDONE,
+    classify_rewrite,
+)
 
 EMBEDDED = b"atlasdb:\n  leader: {quorumSize: 1}\n  pool: 8\n"
 TIMELOCK = b"atlasdb:\n  timelock: {client: orders, servers: [tl-1]}\n  pool: 8\n"
@@ -24,4 +29,4 @@ RENAMED = TIMELOCK.replace(b"orders", b"sales")
     ],
 )
 def test_a_start_undoes_a_file_only_by_leading_back_to_where_the_node_was(placed, now, former, how):
-    assert judge(placed, now, former) == how
+    assert classify_rewrite(placed, now, former) == how

@@ -36,7 +36,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Re
     ],
 )
 def test_a_client_stands_for_the_one_container_that_it_names(command, named):
-    found = command_lines.named_by(command.split())
+    found = command_lines.target_of_command(command.split())
     assert (found and found[:2]) == named
 
 
@@ -70,7 +70,7 @@ def test_compose_is_about_the_containers_of_the_project_that_it_finds(tmp_path, 
         (tmp_path / name).mkdir(parents=True)
     (tmp_path / "shop/compose.yml").touch()
     (tmp_path / "with-env/.env").write_text("A=b\nCOMPOSE_FILE='../shop/compose.yml'\r\n")
-    named = command_lines.named_by(command.split(), str(tmp_path / folder), variables)
+    named = command_lines.target_of_command(command.split(), str(tmp_path / folder), variables)
     assert named.project.has(labels(tmp_path / "shop")) == is_ours
 
 

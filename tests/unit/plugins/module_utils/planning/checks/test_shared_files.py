@@ -13,7 +13,7 @@ import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.logins import NewLogin
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reversal import Former, to_embedded
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import TimelockBlock, to_timelock
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.shared_files import sharing
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.shared_files import shared_file_facts
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.workflow import workflow
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.waves import waves
@@ -27,7 +27,7 @@ def fleet(**files):
         name: {"probe": {"same_runtime_file": file}, "config": {"runtime_root": block}}
         for name, (file, block) in files.items()
     }
-    shared = sharing({name: [{"name": name, "look": look}] for name, look in looks.items()})
+    shared = shared_file_facts({name: [{"name": name, "look": look}] for name, look in looks.items()})
     return {name: {"todo": "migrate", "nodes": [name], **shared[name]} for name in files}
 
 

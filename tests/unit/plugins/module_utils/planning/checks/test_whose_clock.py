@@ -58,7 +58,7 @@ def planned(store: Store, nodes: tuple, timelock: int | None, up_for: int, hours
         node["look"]["probe"]["clock"] += 60 * ahead
         node["look"]["probe"]["process"]["started_at"] = fleets.CLOCK + 60 * (ahead - up_for)
     told = {} if timelock is None else dict.fromkeys(fleets.SERVERS, 60 * timelock)
-    punches = punch_look.punch_look(store, map(Node.of, made), hours, told)
+    punches = punch_look.read_punches(store, map(Node.of, made), hours, told)
     on_timelock = mode == "timelock"
     seen = (fleets.invalidated if on_timelock else fleets.store)(punches=punches)
     answers = {"refusals": [], "namespaces": ["orders"] if on_timelock else []}

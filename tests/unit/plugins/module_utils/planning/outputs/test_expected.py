@@ -9,7 +9,7 @@ from __future__ import annotations
 from datetime import datetime
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.expected import expected
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.expected import expected_times
 
 SERVICES = {name: {"todo": "migrate", "nodes": ["one", "two", "three"]} for name in ("orders", "users", "sales")}
 
@@ -19,7 +19,7 @@ def processors(monkeypatch):
     """Sets how many the controller has: enough for all, unless a test says otherwise."""
 
     def have(count):
-        monkeypatch.setitem(expected.__globals__, "processors", lambda: count)
+        monkeypatch.setitem(expected_times.__globals__, "processors", lambda: count)
 
     have(16)
     return have
@@ -41,7 +41,7 @@ def report(outcome="migrated", together=False, **outages):
 
 def told(*reports, at_once=1, sizes=(1, 1, 1), together=(), **restarts):
     now = datetime.fromisoformat("2026-11-22T23:59:30+00:00")
-    return expected(SERVICES, {"at_once": at_once, "sizes": [*sizes]}, reports, restarts, now, together)
+    return expected_times(SERVICES, {"at_once": at_once, "sizes": [*sizes]}, reports, restarts, now, together)
 
 
 def test_a_service_takes_what_it_took_last_and_one_that_never_moved_what_is_usual():

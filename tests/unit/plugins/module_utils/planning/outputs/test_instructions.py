@@ -9,7 +9,10 @@ from __future__ import annotations
 import re
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.instructions import remedy, shortened
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.instructions import (
+    shortened,
+    without_next_run,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import CODES
 
 
@@ -26,7 +29,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import CO
     ],
 )
 def test_advice_loses_its_guess_at_the_next_run(advice, left):
-    assert remedy(advice) == left
+    assert without_next_run(advice) == left
 
 
 @pytest.mark.parametrize(
@@ -38,12 +41,12 @@ def test_advice_loses_its_guess_at_the_next_run(advice, left):
     ],
 )
 def test_advice_stays_whole_if_it_says_more_than_the_planners_command(advice):
-    assert remedy(advice) == advice
+    assert without_next_run(advice) == advice
 
 
 def test_what_is_left_of_each_codes_advice_is_whole_sentences_with_all_its_variables():
     for code, one in CODES.items():
-        left = remedy(one.do)
+        left = without_next_run(one.do)
         assert not left or (left.endswith(".") and not re.search(r"( and|, then|Then|[,:;])\.( |$)", left)), code
         assert not re.search(r"[Rr]un (the playbook |\w+\.yml )?again\.$", left), code
         assert re.findall(r"timelock_\w+", left) == re.findall(r"timelock_\w+", one.do), code

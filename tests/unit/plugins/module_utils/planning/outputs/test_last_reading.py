@@ -12,7 +12,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet im
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.node_state import (
     NodeState,
     availability,
-    in_words,
+    describe_nodes,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import status_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.steadiness import seconds_to_wait
@@ -88,7 +88,7 @@ def started(seconds_ago):
 def test_a_node_is_called_what_it_was_read_to_be(state, spoil, words):
     (node,) = fleets.nodes(state)
     spoil(node["look"])
-    assert NodeState.of(Node.of(node)).words == words
+    assert NodeState.of(Node.of(node)).description == words
 
 
 @pytest.mark.parametrize(
@@ -106,7 +106,7 @@ def test_a_service_is_down_only_if_every_node_was_read(states, service):
 
 def test_nodes_are_grouped_by_their_state_and_many_are_counted():
     states = {"first": NodeState("serving"), **dict.fromkeys("abcdefgh", NodeState("down"))}
-    assert in_words(states) == "first: serving; a, b, c, d, e, f and 2 more: down"
+    assert describe_nodes(states) == "first: serving; a, b, c, d, e, f and 2 more: down"
 
 
 @pytest.mark.parametrize(

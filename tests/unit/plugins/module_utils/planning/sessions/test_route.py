@@ -11,14 +11,17 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.sessions.route import Asked, followed
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.sessions.route import (
+    Asked,
+    follow_nodes_to_store,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.sessions.spare_poolers import (
     Fleet,
     SparePoolers,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import later_stamp, stamp_now
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.messages import entries
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.messages import ignore_entries
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.pgbouncer import Console
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.sessions import sessions_of
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
@@ -84,7 +87,7 @@ def plan(
     read = {**fleets.store(**(store or {})), **sessions_of(Postgres(sessions, server or {}), list(ignore), [])}
     asked = Asked(settings.get("direction", "migrate"), False, KVS, [], console)
     own = [Node.of(one) for one in members]
-    read.update(followed(read, own, looks, asked))
+    read.update(follow_nodes_to_store(read, own, looks, asked))
     fleet = Fleet([*own, *map(Node.of, others)], looks, settings.get("kept"))
     read.update(SparePoolers("orders", read, own, fleet, asked).seen(named))
     timelock = {"refusals": [], "namespaces": ["orders"] if read["record"] or read["backup"] else []}
@@ -404,6 +407,6 @@ def test_a_lock_of_a_node_is_not_in_the_way_and_that_of_a_prepared_transaction_i
 @pytest.mark.parametrize("name", ["", "no", "it's", "a: b, c]", "{{ 6 * 7 }}", "{% x", "two\nlines"])
 def test_the_line_to_paste_names_the_session_whatever_it_calls_itself(name, tmp_path):
     wanted = [{"user": "007", "application": name}]
-    (tmp_path / "vars.yml").write_text(f"pasted: {entries(wanted)}")
+    (tmp_path / "vars.yml").write_text(f"pasted: {ignore_entries(wanted)}")
     loaded = DataLoader().load_from_file(str(tmp_path / "vars.yml"), trusted_as_template=True)
     assert Templar(loader=DataLoader()).template(loaded["pasted"]) == wanted

@@ -27,8 +27,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.
     selection,
     table_name,
 )
-from hypothesis import given
-from hypothesis import strategies as st
+from hypothesis import given, strategies as st
 
 V = 1_010_000
 W = 3_010_007

@@ -12,7 +12,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import later_stamp, stamp_now
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.sessions import sessions_of, strangers
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.session_names import words
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.session_names import describe_sessions
 
 CQL = {"user": "orders", "application": "DataStax", "address": "10.0.0.1", "port": 5001}
 MONITOR = {"user": "monitor", "application": "exporter", "address": "10.0.7.7", "port": 5002}
@@ -152,7 +152,7 @@ def test_strangers_are_those_who_are_not_known():
 def test_sessions_are_counted_for_a_person():
     found = seen([CQL, {**CQL, "port": 5002}], look(1, thrift("10.0.9.9:1"), thrift("10.0.9.9:2")), look(2))
     of_cql = "2 of orders (DataStax) from 10.0.0.1 (port 5001 there)"
-    assert words(found["sessions"]) == f"{of_cql}; 2 from 10.0.9.9 to 10.0.1.1:9160 (port 1 there)"
+    assert describe_sessions(found["sessions"]) == f"{of_cql}; 2 from 10.0.9.9 to 10.0.1.1:9160 (port 1 there)"
 
 
 # The proof

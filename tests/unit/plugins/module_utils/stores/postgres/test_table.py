@@ -11,8 +11,7 @@ from decimal import Decimal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import MAX_LONG, StoreState
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.search_path import schemas_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.table import Place, choose, classify
-from hypothesis import HealthCheck, given, settings
-from hypothesis import strategies as st
+from hypothesis import HealthCheck, given, settings, strategies as st
 
 # A machine that is busy with other tests is slow, and no mistake of ours.
 PATIENT = settings(deadline=None, suppress_health_check=[HealthCheck.too_slow])
