@@ -17,12 +17,12 @@ from pathlib import Path
 import ansible
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils import refusal
-from ansible_collections.atlasdb.timelock.tests.integration.node_parts.host import HANDOVER, PARTS, RUN, wait_for
 
 from lab.hosts import containers, image
 from lab.hosts.fleet import Hosts
 from lab.hosts.host import Bind, Host
 from support import hosts_here
+from support.node_parts.host import HANDOVER, PARTS, RUN, wait_for
 
 LIBRARY = "/opt/library"
 SERVICE = "/opt/parts/service.py"

@@ -8,10 +8,9 @@ from __future__ import annotations
 
 import json
 
-from ansible_collections.atlasdb.timelock.tests.integration.node_parts import setups
-from ansible_collections.atlasdb.timelock.tests.integration.node_parts.booted import SERVICE, Node
-
 from lab.hosts import containers
+from support.node_parts import setups
+from support.node_parts.booted import SERVICE, Node
 
 DOCKER = "/usr/bin/docker"
 IDLE = {"image": containers.IMAGE, "volumes": ["/usr:/usr:ro"], "command": "sleep 3600", "stop_signal": "KILL"}

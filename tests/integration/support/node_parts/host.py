@@ -20,7 +20,7 @@ import sys
 import time
 from pathlib import Path
 
-from ansible_collections.atlasdb.timelock.tests.integration.node_parts.in_process import Fault, Running, begin
+from support.node_parts.in_process import Fault, Running, begin
 
 PASSING = ("since", "seen", "hold_sha256", "boot_id", "ticks", "held_ticks", "log_marks")
 PARTS = Path(__file__).parent

@@ -6,10 +6,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.atlasdb.timelock.tests.integration.node_parts.booted import PATIENCE, SERVICE, Node
-from ansible_collections.atlasdb.timelock.tests.integration.node_parts.host import wait_for
-
 from lab.hosts import containers, image
+from support.node_parts.booted import PATIENCE, SERVICE, Node
+from support.node_parts.host import wait_for
 
 USER = image.LOGIN
 AS_USER = f"setpriv --reuid={USER} --regid={USER} --init-groups env HOME=/home/{USER} XDG_RUNTIME_DIR=/run/user/1000"
