@@ -6,14 +6,19 @@
 from __future__ import annotations
 
 import json
+import select
+import socket
+import socketserver
 import subprocess
+import threading
 from collections import Counter
 
 import pytest
 import yaml
 
+from bench import ssh
 from lab import playbooks
-from support.fleet import fleet, lab
+from support.fleet import PATIENCE_SECONDS, fleet, lab
 
 __all__ = ["lab"]
 
@@ -44,10 +49,10 @@ LOOK = {"path": "/install.yml", "service_name": "orders", "service": {"manager":
 
 
 def _behind(script, folder):
-    ssh = folder / "ssh"
-    ssh.write_text(script.format(folder=folder))
-    ssh.chmod(0o755)
-    return {"ansible_connection": "ssh", "ansible_ssh_executable": str(ssh)}
+    program = folder / "ssh"
+    program.write_text(script.format(folder=folder))
+    program.chmod(0o755)
+    return {"ansible_connection": "ssh", "ansible_ssh_executable": str(program)}
 
 
 def _calls(folder, hosts, tasks, **settings):
@@ -96,6 +101,50 @@ def test_no_retries_in_the_environment_or_in_ansible_cfg_are_obeyed(tmp_path, va
     setting = {variable: str(tmp_path / "ansible.cfg") if variable == "ANSIBLE_CONFIG" else "0"}
     calls = _calls(tmp_path, {"node.invalid": {}}, [{"atlasdb.timelock.node_offline": LOOK}], **setting)
     assert _attempts(calls) == {"node": 1}
+
+
+class _FallsSilent(socketserver.BaseRequestHandler):
+    """Relays to the sshd until so many bytes were sent to it. From then on, all connections stay open and silent."""
+
+    def handle(self):
+        relay = self.server
+        with socket.create_connection(("127.0.0.1", relay.port)) as onward:
+            while relay.bytes_left > 0 and not relay.ended.is_set():
+                for end in select.select([self.request, onward], [], [], 1)[0]:
+                    if not (data := end.recv(4096)):
+                        return
+                    (self.request if end is onward else onward).sendall(data)
+                    relay.bytes_left -= len(data) * (end is self.request)
+            relay.ended.wait()
+
+
+@pytest.mark.long("hosts")
+@pytest.mark.parametrize("sent", [0, 50_000], ids=["before the call", "in the middle of it"])
+def test_a_host_that_falls_silent_is_called_unreachable(tmp_path, sent):
+    if why := ssh.why_not():
+        pytest.skip(why)
+    with (
+        ssh.server(tmp_path, ["127.0.0.1"]) as login,
+        socketserver.ThreadingTCPServer(("127.0.0.1", 0), _FallsSilent) as relay,
+    ):
+        relay.port, relay.bytes_left, relay.ended = login["ansible_port"], sent, threading.Event()
+        threading.Thread(target=relay.serve_forever).start()
+        host = {**login, "ansible_host": "127.0.0.1", "ansible_port": relay.server_address[1]}
+        host.update(ansible_ssh_extra_args=f"-o 'HostKeyAlias=[127.0.0.1]:{relay.port}'", ansible_pipelining=True)
+        host.update(ansible_python_interpreter="python3")
+        (tmp_path / "hosts.yml").write_text(yaml.safe_dump({"all": {"hosts": {"node": host}}}))
+        play = {"hosts": "all", "gather_facts": False, "tasks": [{"atlasdb.timelock.node_info": LOOK}]}
+        (tmp_path / "play.yml").write_text(yaml.safe_dump([play]))
+        command = playbooks.command(tmp_path / "hosts.yml", str(tmp_path / "play.yml"))
+        try:
+            run = subprocess.run(
+                command, env=playbooks.environment(), stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                timeout=PATIENCE_SECONDS, check=False,
+            )  # fmt: skip
+        finally:
+            relay.ended.set()
+            relay.shutdown()
+    assert "unreachable=1" in run.stdout and "timed out" in run.stdout and relay.bytes_left <= 0, run.stdout
 
 
 @pytest.mark.parametrize("playbook", ["migrate.yml", pytest.param("rehearse.yml", marks=pytest.mark.long("faults"))])
