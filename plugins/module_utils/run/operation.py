@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from functools import wraps
+from inspect import unwrap
 from typing import Any, Callable, Dict, NamedTuple, TypeVar, cast
 
 from ansible.module_utils.basic import AnsibleModule
@@ -48,18 +49,23 @@ class Call(NamedTuple):
         return self.function.__name__
 
     def run(self, check_mode: bool) -> Result:
-        """Run the operation in this process. A refusal becomes a failed result, never a traceback."""
+        """Check the arguments as a module's are, and run the operation in this process."""
         validated = self.validator.validate(self.arguments)
-        try:
-            if validated.error_messages:
-                raise ValueError(f"{self.module}: {validated.errors.msg}")
-            for name in REASONS:
-                require_reason(name, validated.validated_parameters.get(name))
-            return self.function(Caller(check_mode), **validated.validated_parameters)
-        except Refusal as refusal:
-            return refusal.result()
-        except ValueError as error:
-            return {"failed": True, "changed": False, "msg": str(error)}
+        if validated.error_messages:
+            return {"failed": True, "changed": False, "msg": f"{self.module}: {validated.errors.msg}"}
+        return _run(self.function, validated.validated_parameters, check_mode)
+
+
+def _run(function: Operation, params: Result, check_mode: bool) -> Result:
+    """The result of ``function`` itself, for valid ``params``. A refusal becomes a failed result, never a traceback."""
+    try:
+        for name in REASONS:
+            require_reason(name, params.get(name))
+        return function(Caller(check_mode), **params)
+    except Refusal as refusal:
+        return refusal.result()
+    except ValueError as error:
+        return {"failed": True, "changed": False, "msg": str(error)}
 
 
 @dataclass
@@ -102,9 +108,9 @@ def attempt(function: Operation, params: Result, caller: Caller) -> Result:
 
 
 def run_module(argument_spec: dict, function: Operation, **rules: Any) -> None:
-    """Run an operation as an Ansible module."""
+    """Run an operation as an Ansible module. Its action has written the journal, and Ansible checks the arguments."""
     module = AnsibleModule(argument_spec=argument_spec, supports_check_mode=True, **rules)
-    result = attempt(function, module.params, Caller(module.check_mode))
+    result = _run(unwrap(function), module.params, module.check_mode)
     if result.pop("failed", False):
         module.fail_json(**result)
     module.exit_json(**result)

@@ -5,6 +5,7 @@
 # The service has not passed its point of no return. It serves as before, and its lock is released.
 - name: Let the old login in, and put the nodes back
   ansible.builtin.import_tasks: steps/release_nodes.yml
+
 - name: Say how the service was left, and write it down
   atlasdb.timelock.handover_step:
     step: leave
