@@ -51,17 +51,6 @@ def added_since(commit: str) -> list[str]:
     return [name for name in files() if name not in old]
 
 
-def is_published(*places: str) -> bool:
-    """Whether all files whose paths begin so are as they came from the clone's origin."""
-    found = subprocess.run([*GIT, "merge-base", "HEAD", "origin/HEAD"], cwd=ROOT, capture_output=True, check=False)
-    if found.returncode != 0:
-        return False
-    command = [*GIT, "diff", "--name-only", "-z", found.stdout.decode().strip()]
-    changed = subprocess.run(command, cwd=ROOT, stdout=subprocess.PIPE, check=True).stdout.decode().split("\0")
-    new = _listed("ls-files", "--others", "--exclude-standard")
-    return not any(name.startswith(places) for name in (*changed, *new))
-
-
 def _lines(*command: str) -> list[str]:
     said = subprocess.run([*GIT, *command], cwd=ROOT, stdout=subprocess.PIPE, check=True, text=True).stdout
     return [line for line in said.splitlines() if line]

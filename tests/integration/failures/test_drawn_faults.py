@@ -22,7 +22,7 @@ from support.fleet import Fleet, Run, fleet, lab, wait_for
 __all__ = ["lab"]
 
 FIRST = int(os.environ.get("FIRST_SEED", "0"))
-IN_CI, IN_ALL = 3, 108
+IN_CI, IN_ALL = 2, 108
 DRAWS = [
     pytest.param(draw, id=str(draw), marks=() if draw.seed < FIRST + IN_CI else pytest.mark.long("draws"))
     for draw in map(Draw.of, range(FIRST, FIRST + IN_ALL))

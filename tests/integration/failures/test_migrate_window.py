@@ -21,6 +21,8 @@ from support.window_faults import BLOCKED, IN_CASSANDRA, LEFT_HELD, MIGRATED, NO
 
 __all__ = ["lab"]
 
+pytestmark = pytest.mark.long("faults")
+
 LOOKED_AT = (*PUT_BACK, *BLOCKED, "deaf_to_its_stop")
 CORRECTED = "# corrected by hand\n"
 

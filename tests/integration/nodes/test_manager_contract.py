@@ -12,6 +12,8 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.by_
 from support.node_parts import docker_setups, setups
 from support.node_parts.booted import Node, booted
 
+pytestmark = pytest.mark.long("hosts")
+
 SETUPS = (
     setups.systemd, setups.user_unit, setups.triggered, setups.sysvinit, setups.sls, setups.command,
     setups.supervisord, setups.docker, setups.wrapped, setups.attached, setups.restarting,
@@ -80,7 +82,6 @@ def test_a_node_stays_down_while_it_is_held_and_is_put_back_migrated_and_taken_b
         assert "RUNNING" in node.sh(f"supervisorctl status g{node.port}:beside{node.port}")
 
 
-@pytest.mark.long("hosts")
 @pytest.mark.parametrize("setup", OF_DOCKER, ids=lambda setup: setup.__name__)
 def test_a_node_on_dockers_own_engine_stays_down_and_is_put_back_migrated_and_taken_back(held_on_docker, setup):
     node = held_on_docker[setup]

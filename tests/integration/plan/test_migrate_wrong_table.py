@@ -16,6 +16,8 @@ from support.fleet import Fleet, lab
 
 __all__ = ["lab"]
 
+pytestmark = pytest.mark.long("faults")
+
 OLD = 500
 
 

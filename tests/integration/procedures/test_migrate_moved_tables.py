@@ -24,6 +24,8 @@ from support.fleet import ACTIVE, CASSANDRA, INVALIDATED, Fleet, lab
 
 __all__ = ["lab"]
 
+pytestmark = pytest.mark.long("faults")
+
 OLD_CLIENT = "0.250.0"
 MOVED = {"url": schemas.URL, "properties": schemas.PROPERTIES, "login": schemas.LOGIN, "role": schemas.ROLE}
 """Services by how they find their tables, beside old ones in `public`."""
@@ -104,7 +106,6 @@ def test_a_service_is_migrated_by_the_table_that_it_uses_and_an_old_one_is_left_
     assert story.old_tables[name] == [(schemas.OLD,)]
 
 
-@pytest.mark.long("faults")
 def test_no_timestamp_goes_back_in_any_of_them_and_they_return_to_the_tables_that_they_came_from(story):
     """Also where a standby is named first."""
     story.fleet.assert_on_timelock()

@@ -46,12 +46,10 @@ def first(name: str, body: Callable[[Log], None], *groups: str) -> Check:
     return Check(name, body, frozenset({name, "test", *groups}))
 
 
-def then(
-    name: str, body: Callable[[Log], None], *groups: str, reads: tuple[str, ...] = (), apart: bool = False
-) -> Check:
-    """One that `make test` leaves to `make test-all`; `reads` and `apart`: see Check."""
+def then(name: str, body: Callable[[Log], None], *groups: str, reads: tuple[str, ...] = ()) -> Check:
+    """One that `make test` leaves to `make test-all`; `reads`: see Check."""
     own = f"tests/tools/{body.__module__.replace('.', '/')}.py"
-    return Check(name, body, frozenset({name, REST, *groups}), (*reads, own) if reads else (), apart)
+    return Check(name, body, frozenset({name, REST, *groups}), (*reads, own) if reads else ())
 
 
 def long(part: str) -> Check:
@@ -71,9 +69,9 @@ FILES = [
     then("documentation", style.documentation, "lint", reads=COLLECTION),
     then("docs", site.site, "lint", reads=(*COLLECTION, *PAGES)),
     then("ansible-lint", style.ansible_lint, "lint", reads=(*COLLECTION, ".ansible-lint", ".yamllint", "extensions/")),
-    then("model", model.model, reads=("docs/model/",), apart=True),
     then("properties", suites.properties, reads=("plugins/", "tests/conftest.py", "tests/unit/")),
     then("sanity", sanity.sanity, reads=COLLECTION),
+    Check("model", model.model, frozenset({"model", "long-model", "long"})),
 ]
 STORES = [first("store", suites.store, "integration")]
 FLEETS = [

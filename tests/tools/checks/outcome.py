@@ -96,14 +96,12 @@ class Check:
     """A name for `make`, and what it does. Groups are names that stand for several checks.
 
     ``reads``: how the paths begin of all files that decide how it ends; nothing where it always has to run.
-    ``apart``: that they are no part of the product: who has not changed them leaves them to CI.
     """
 
     name: str
     body: Callable[[Log], None]
     groups: frozenset[str]
     reads: tuple[str, ...] = ()
-    apart: bool = False
 
 
 @dataclass
@@ -145,8 +143,6 @@ def perform(check: Check, again: bool = True) -> Outcome:
         before = passed.recall(check.name) if check.reads and not again else {}
         if before and before == now:
             raise Skipped("it has passed here, and nothing that it reads has changed")
-        if check.apart and not again and passed.elsewhere(check.reads):
-            raise Skipped("nothing that it reads has been changed here; .ci/run runs it")
         log.changed = passed.changed(before, now) if before else []
         check.body(log)
         if check.reads:

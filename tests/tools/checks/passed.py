@@ -54,8 +54,3 @@ def changed(before: dict[str, str], now: dict[str, str]) -> list[str]:
     if before.keys() - now.keys() or before.get(TOOLS) != now[TOOLS]:
         return []
     return [name for name, digest in now.items() if before.get(name) != digest]
-
-
-def elsewhere(places: Iterable[str]) -> bool:
-    """Whether these files are left to CI: they are as they came from the clone's origin, and this is not CI."""
-    return not in_ci() and checkout.is_published(*places)
