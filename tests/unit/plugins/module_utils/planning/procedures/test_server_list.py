@@ -9,6 +9,9 @@ from __future__ import annotations
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks import timestamp_source_checks
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.instructions import instructions
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import status_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 LISTED = {"refusals": [], "namespaces": ["orders"], "fresh": {"orders": 3_000_000}}
@@ -35,6 +38,14 @@ def test_nodes_with_another_list_get_the_new_one(lists, todo):
     planned = service(*lists)
     other = [[f"orders-{number}"] for number, used in enumerate(lists, 1) if used == OLD]
     assert (planned["todo"], planned["refusals"], planned["turns"]) == (todo, [], other)
+
+
+def test_a_list_that_has_reached_only_some_nodes_is_finished_by_the_next_command():
+    record = fleets.record(unfinished=False, holder=None, outcome="migrated", new_list=fleets.SERVERS)
+    read = service(fleets.SERVERS, OLD, store=fleets.invalidated(record=record), direction="migrate")
+    status = status_of(ServicePlan.of(read))
+    assert "config-nodes-disagree" in status["codes"] and status["first"] is None
+    assert [one.do for one in instructions(status, after_failure=True)] == ["server_list.yml --limit orders-1,orders-2"]
 
 
 def test_migrate_names_the_playbook():
