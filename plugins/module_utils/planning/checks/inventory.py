@@ -56,8 +56,6 @@ def whole_fleet(nodes: list, servers: list, server_version: str | None = None) -
     return refusals + _unusable_names(nodes)
 
 
-
-
 def _unusable_names(nodes: list) -> list:
     """Refusals for host names that a play cannot use, and for service names that records and messages cannot hold."""
     hosts = unusable_host_names([node["name"] for node in nodes])
