@@ -64,7 +64,8 @@ def said_of_nodes(services: Fleet, run: Run) -> dict[str, str]:
     listed = [line for line in found if re.search(r": (serving|down|running|could not)", line)]
     if not listed:
         assert run.ok or f"{service.name} is up." in "\n".join(run.last_screen), run.tail
-        return dict.fromkeys((node.name for node in service.nodes), "serving*")
+        unread = re.findall(rf"(?m)^{service.name}: node-unreachable: (\S+) ", run.output)
+        return {node.name: UNREAD if node.name in unread else "serving*" for node in service.nodes}
     groups = (group.split(": ") for group in listed[-1].split("; "))
     return {node: words for nodes, words in groups for node in nodes.split(", ")}
 
