@@ -1,18 +1,19 @@
 .DEFAULT_GOAL := help
 SHELL := bash
 STORE := postgres
+MANAGER :=
 ENTER := source tests/tools/environment.sh
 
-.PHONY: help setup demo test test-all test-long newest races chaos hidden bench benchback benchside benchplan lint sanity units integration molecule docs model build clean
+.PHONY: help setup demo test test-all test-long newest races chaos hidden bench benchback benchside benchplan benchkubernetes lint sanity units integration molecule docs model build clean
 
 help: ## what there is
-	@sed -n 's/^\([a-z-]*\):.* ## /\1\t/p' $(MAKEFILE_LIST) | expand -t 14
+	@sed -n 's/^\([a-z-]*\):.* ## /\1\t/p' $(MAKEFILE_LIST) | expand -t 17
 
 setup: ## an environment in which the playbooks run from this checkout
 	@$(ENTER) demo && python tests/tools/setup_checkout.py
 
-demo: ## migrate two services in a fleet made for it on this machine (STORE=cassandra, STORE=mixed)
-	@$(ENTER) demo && PYTHONPATH=tests python -m lab demo --store $(STORE)
+demo: ## migrate two services in a fleet made for it on this machine (STORE=cassandra, STORE=mixed, MANAGER=kubernetes)
+	@$(ENTER) demo && PYTHONPATH=tests python -m lab demo --store $(STORE) $(MANAGER:%=--manager %)
 
 test: ## whether the product works, in five minutes: style, units, and what a user would ask for
 	@$(ENTER) test && PYTHONPATH=tests/tools python -m checks test
@@ -50,6 +51,9 @@ benchside: ## side by side with slow nodes (ONLY=slow), against waves, and a nig
 
 benchplan: ## the plan and one migration among 1, 100 and 1,000 services; writes docs/benchmarks.md
 	@$(ENTER) test && $(WITH_FLEETS) bench.plan --table docs/benchmarks.md
+
+benchkubernetes: ## a workload's outage, against scaling it to 0 and back by hand; writes docs/benchmarks.md
+	@$(ENTER) test && $(WITH_FLEETS) bench.kubernetes $(if $(COUNT),--count $(COUNT)) --table docs/benchmarks.md
 
 lint: ## style, documentation, changelog, packaging
 

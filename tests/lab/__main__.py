@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lab's command: python -m lab up | load | check | status | down | demo | timelock | hosts."""
+"""The lab's command: python -m lab up | load | check | status | down | demo | timelock | hosts | kubernetes."""
 
 from __future__ import annotations
 
@@ -10,9 +10,11 @@ import sys
 import time
 from pathlib import Path
 
-from lab.demo import MIXED, demonstrate
+from lab.demo import KUBERNETES, MIXED, demonstrate, demonstrate_on_kubernetes
 from lab.hosts import command as hosts_command
+from lab.hosts.image import NotAvailable
 from lab.journal import JournalError
+from lab.kubernetes import command as kubernetes_command
 from lab.lab import Lab, NoLab, services_named, take_down
 from lab.layout import DEFAULT_VERSION, MANAGERS, POSTGRES
 from lab.timelock import command as timelock_command
@@ -27,10 +29,12 @@ def main(arguments: list[str]) -> int:
         return timelock_command.main(arguments[1:]) or 0
     if arguments[:1] == ["hosts"]:
         return hosts_command.main(arguments[1:])
+    if arguments[:1] == ["kubernetes"]:
+        return kubernetes_command.main(arguments[1:])
     options = _parser().parse_args(arguments)
     try:
         return options.run(options)
-    except (NoLab, RuntimeError, JournalError) as error:
+    except (NoLab, NotAvailable, RuntimeError, JournalError) as error:
         print(error, file=sys.stderr)
         return 1
 
@@ -40,6 +44,7 @@ def _parser() -> argparse.ArgumentParser:
     commands = parser.add_subparsers(required=True, metavar="COMMAND")
     commands.add_parser("timelock", help="a TimeLock simulator alone (has its own --help)")
     commands.add_parser("hosts", help="bare hosts with a root and a network of their own (has its own --help)")
+    commands.add_parser("kubernetes", help="a real cluster in namespaces of its own (has its own --help)")
     up = commands.add_parser("up", help="start the stores, TimeLock and the services; write an inventory")
     up.set_defaults(run=_up)
     up.add_argument("--services", type=int, default=2, help="how many services (2: orders and users)")
@@ -69,7 +74,8 @@ def _parser() -> argparse.ArgumentParser:
     demo = commands.add_parser("demo", help="migrate a lab's services under load")
     demo.set_defaults(run=_demo)
     demo.add_argument("--store", default=POSTGRES, help=f"as of up, or {MIXED}: one service on each kind")
-    for command in (name for key, name in commands.choices.items() if key not in ("timelock", "hosts")):
+    demo.add_argument("--manager", choices=[KUBERNETES], help="one service in a real cluster instead; needs root")
+    for command in (name for key, name in commands.choices.items() if key not in ("timelock", "hosts", "kubernetes")):
         command.add_argument("--dir", type=Path, default=Path(".build/lab"), help="the lab's folder (.build/lab)")
     return parser
 
@@ -133,6 +139,8 @@ def _down(options: argparse.Namespace) -> int:
 
 
 def _demo(options: argparse.Namespace) -> int:
+    if options.manager == KUBERNETES:
+        return demonstrate_on_kubernetes(options.dir.absolute(), options.store)
     return demonstrate(options.dir.absolute(), options.store)
 
 

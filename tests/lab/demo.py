@@ -1,25 +1,32 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Two services of three nodes each move to TimeLock under load, and a checker judges every timestamp they took."""
+"""Services move to TimeLock under load, and a checker judges every timestamp they took."""
 
 from __future__ import annotations
 
 import json
+import os
 import shutil
 import sys
 import tempfile
 import time
+from collections.abc import Callable
 from pathlib import Path
 
 from lab import clusters
 from lab.checker import ServiceReport, check_folder
+from lab.kubernetes import programs
+from lab.kubernetes.cluster import cluster_for_a_while
+from lab.kubernetes.lab import beside, write_inventory
+from lab.kubernetes.workload import STATEFUL_SET, Shape, Workload
 from lab.lab import Lab, services_named, take_down
 from lab.layout import DEFAULT_VERSION, MANAGERS, POSTGRES
 from lab.playbooks import run_in_steps
 
 LOAD_SECONDS = 3
 MIXED = "mixed"
+KUBERNETES = "kubernetes"
 
 
 class DemoFailed(Exception):
@@ -33,8 +40,19 @@ def demonstrate(folder: Path, store: str) -> int:
     """
     stores = [POSTGRES, clusters.DEFAULT] if store == MIXED else [store]
     clusters.require([name for name in stores if name != POSTGRES])
+    return _exit_code(folder, lambda: _on_hosts(folder, stores))
+
+
+def demonstrate_on_kubernetes(folder: Path, store: str) -> int:
+    """The same with one StatefulSet. Raises NotAvailable and RuntimeError when it cannot be had here."""
+    if store != POSTGRES:
+        raise RuntimeError("The demo on Kubernetes has PostgreSQL alone: leave out STORE.")
+    return _exit_code(folder, lambda: _on_kubernetes(folder))
+
+
+def _exit_code(folder: Path, demonstration: Callable[[], None]) -> int:
     try:
-        _demonstrate(folder, stores)
+        demonstration()
     except DemoFailed as error:
         print(f"\nFAILED: {error}\nThe lab's logs are in {folder}.", file=sys.stderr)
         return 1
@@ -43,15 +61,32 @@ def demonstrate(folder: Path, store: str) -> int:
     return 0
 
 
-def _demonstrate(folder: Path, stores: list[str]) -> None:
+def _on_hosts(folder: Path, stores: list[str]) -> None:
     services = services_named(["orders", "users"], 3, list(MANAGERS), DEFAULT_VERSION, stores=stores)
     placed = " and ".join(f"{service.name} on {clusters.described(service.store)}" for service in services)
     _say(f"Making a fleet: three TimeLock servers, and the services {placed}, of three nodes each")
-    lab = Lab.up(folder, services)
+    _migrate(Lab.up(folder, services), "both services to TimeLock. They take")
+
+
+def _on_kubernetes(folder: Path) -> None:
+    _say(f"Starting Kubernetes {programs.VERSION} in namespaces of its own. The first time downloads its programs")
+    with cluster_for_a_while(folder / "cluster") as cluster:
+        _say("Making three TimeLock servers, PostgreSQL, and the StatefulSet orders of three pods")
+        lab = beside(cluster, folder)
+        os.environ.update(cluster.environment())
+        cluster.make_namespace("demo")
+        orders = lab.services["orders"] = Workload(cluster, lab, "demo", "orders", Shape(STATEFUL_SET, 3))
+        orders.start()
+        orders.wait_healthy()
+        write_inventory(lab.layout.inventory, lab, [orders])
+        _migrate(lab, "the service to TimeLock. It takes")
+
+
+def _migrate(lab: Lab, who: str) -> None:
     _load(lab)
     _say("plan.yml: says what would be done, and changes nothing")
     _play(lab, "plan.yml")
-    _say("migrate.yml: moves both services to TimeLock. They take timestamps before and after")
+    _say(f"migrate.yml: moves {who} timestamps before and after")
     _play(lab, "migrate.yml")
     _load(lab)
     _say("migrate.yml once more: nothing is left to do")

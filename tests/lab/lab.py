@@ -51,6 +51,7 @@ class Lab:
     @classmethod
     def up(cls, folder: Path | str, services: list[ServiceSettings], **timelock: object) -> Lab:
         """Make a lab from nothing, and wait until every node is healthy; `timelock`: what Cluster takes.
+        PostgreSQL listens at its `address` too.
 
         There is always a PostgreSQL, and the Cassandra clusters that the services name. What an earlier lab in this
         folder left is ended and removed first, whether it runs or was killed.
@@ -67,6 +68,8 @@ class Lab:
                 shutil.rmtree(left, ignore_errors=True)
             lab_id = secrets.token_hex(8)
             settings = Settings(lab_id, str(_temporary_root() / f"atlasdb-lab-{lab_id}"))
+            if "address" in timelock:
+                settings.postgres["host"] = timelock["address"]
             layout.write_settings(settings)
             try:
                 _make_public_folder(Path(settings.temporary))
@@ -138,7 +141,7 @@ class Lab:
         """A database or a keyspace of its own; the block of its nodes' configuration that says where it is."""
         if service.store == POSTGRES:
             service.password = self.postgres.create_database(service.name)
-            block = templates.relational_block(service.name, service.password, self.postgres.port)
+            block = templates.relational_block(service.name, service.password, self.postgres.port, self.postgres.host)
             if not service.schema_by:
                 return block
             schemas.move(self.postgres, service.name, service.schema_by)

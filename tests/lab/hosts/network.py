@@ -101,10 +101,14 @@ def processes_in(name: str) -> list[int]:
     return [int(pid) for pid in done.stdout.split() if int(pid) != os.getpid()]
 
 
+def inside(hub: str) -> contextlib.AbstractContextManager[None]:
+    return inside_of(namespace_path(hub))
+
+
 @contextlib.contextmanager
-def inside(hub: str) -> Iterator[None]:
-    """The calling thread, and whatever it starts in the block, is in the hub's network."""
-    with open("/proc/thread-self/ns/net", "rb") as before, open(namespace_path(hub), "rb") as there:
+def inside_of(namespace: Path) -> Iterator[None]:
+    """The calling thread, and whatever it starts in the block, is in that network."""
+    with open("/proc/thread-self/ns/net", "rb") as before, open(namespace, "rb") as there:
         _enter(there.fileno())
         try:
             yield

@@ -47,6 +47,8 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("--journal", type=Path, required=True, help="the folder of the journals")
     parser.add_argument("--address", default="", help="of the node, where its connections to Cassandra come from")
     parser.add_argument("--listen", default="127.0.0.1", help="the address where it is asked")
+    parser.add_argument("--reached-at", help="its URL for the other nodes, where no DNS knows its `localServer`")
+    parser.add_argument("--substitute", action="store_true", help="${NAME} from the environment, as Dropwizard does")
     parser.add_argument("--atlasdb-version", default="0.905.0")
     parser.add_argument("--start-seconds", type=float, default=0, help="until it does anything, as a JVM that loads")
     options = parser.parse_args(arguments)
@@ -72,8 +74,9 @@ def _stop(deaf: Path) -> None:
 
 def _run(options: argparse.Namespace) -> None:
     read = configuration.read(
-        options.config, options.runtime, options.root, options.runtime_root, options.atlasdb_version
-    )
+        options.config, options.runtime, options.root, options.runtime_root, options.atlasdb_version,
+        os.environ if options.substitute else {},
+    )  # fmt: skip
     store = bound_store(read.store, options.address)
     with contextlib.closing(store):
         store.open()
@@ -104,7 +107,7 @@ def _create(read: configuration.Configuration, options: argparse.Namespace, stor
 
     if read.mode == "leader":
         others = [url for url in read.leaders if url != read.local_server]
-        return LeaderTimestamps(embedded, options.shared, read.local_server, others, read.quorum)
+        return LeaderTimestamps(embedded, options.shared, read.local_server, others, read.quorum, options.reached_at)
     create = timelock if read.mode == "timelock" else embedded
     return WaitingTimestamps(read.mode, create) if read.initialize_async else create()
 

@@ -10,8 +10,10 @@ OptionalResolver (0.905.0 and the older tags in which a rule began), and the mes
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
+from types import MappingProxyType
 from urllib.parse import urlsplit
 
 import yaml
@@ -61,15 +63,19 @@ def parse_version(text: str) -> tuple[int, int, int]:
     return int(major), int(minor), int(patch)
 
 
-def read(install: Path, runtime: Path | None, root: str, runtime_root: str, version: str) -> Configuration:
+def read(
+    install: Path, runtime: Path | None, root: str, runtime_root: str, version: str,
+    variables: Mapping[str, str] = MappingProxyType({}),
+) -> Configuration:  # fmt: skip
     """Read the files as the client would; `root` and `runtime_root` are keys, or paths of keys with `/` between.
 
-    Without a `runtime` file the runtime block is looked for in the install file; it may be absent.
+    Without a `runtime` file the runtime block is looked for in the install file; it may be absent. `${NAME}` is
+    replaced where `variables` has that name.
 
     Raises ConfigurationRefused with the real client's words.
     """
-    document = _load(install)
-    runtime_document = _load(runtime) if runtime is not None else document
+    document = _load(install, variables)
+    runtime_document = _load(runtime, variables) if runtime is not None else document
     block = _lookup(document, root)
     if not isinstance(block, dict) or not isinstance(block.get("keyValueService"), dict):
         raise ConfigurationRefused(f"Could not find /{root} in input: no AtlasDB configuration in {install}")
@@ -80,9 +86,10 @@ def read(install: Path, runtime: Path | None, root: str, runtime_root: str, vers
     return _interpret(block, runtime_block, parse_version(version), port)
 
 
-def _load(path: Path) -> dict:
+def _load(path: Path, variables: Mapping[str, str]) -> dict:
     try:
-        document = yaml.load(path.read_text(encoding="utf-8"), Loader)
+        written = path.read_text(encoding="utf-8")
+        document = yaml.load(re.sub(r"\$\{(\w+)\}", lambda name: variables.get(name[1], name[0]), written), Loader)
     except (OSError, UnicodeDecodeError, yaml.YAMLError) as error:
         raise ConfigurationRefused(f"{path} cannot be parsed: {error}") from error
     return document if isinstance(document, dict) else {}

@@ -54,13 +54,13 @@ class LeaderTimestamps:
 
     def __init__(
         self, create_embedded: Callable[[], EmbeddedTimestamps], shared: Path, local_server: str, others: list[str],
-        quorum: int,
+        quorum: int, reached_at: str | None = None,
     ):  # fmt: skip
         self._create_embedded = create_embedded
         self._others = [_ballot(shared, url) for url in others]
         self._quorum = quorum
         self._shared = shared
-        self._local_server = local_server
+        self._url = reached_at or local_server
         self._leading = False
         self._delegate: EmbeddedTimestamps | None = None
         self._delegate_is_there = threading.Event()
@@ -76,7 +76,7 @@ class LeaderTimestamps:
         self._await_quorum()
         self._leading = True
         partial = self._shared / f".leader-{os.getpid()}"
-        partial.write_text(self._local_server)
+        partial.write_text(self._url)
         partial.rename(self._shared / "leader")
         log("INFO", "com.palantir.leader.PaxosLeaderElectionService", "Successfully became leader!")
         while self._delegate is None:

@@ -19,6 +19,7 @@ from lab.timelock.tls import authority_path, make_authority
 
 TESTS = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 PORTS = ("application", "admin", "peer")
+LOOPBACK = "127.0.0.1"
 
 
 class Cluster:
@@ -30,10 +31,12 @@ class Cluster:
     leader_timeout: seconds after which followers give up a leader that does not answer (a dead one is noticed at once).
     leader_for_each: each namespace has a leader of its own, as with ``leader-mode: LEADER_PER_CLIENT``.
     clock_ahead: the seconds by which the wall clock of each node is wrong.
+    address: where the nodes serve their clients.
     """
 
     def __init__(self, folder, nodes=3, flavour="dropwizard", context_path="", tls=False,
-                 max_clients=500, no_quorum_wait=6.4, leader_timeout=3.0, leader_for_each=False, clock_ahead=0):
+                 max_clients=500, no_quorum_wait=6.4, leader_timeout=3.0, leader_for_each=False, clock_ahead=0,
+                 address=LOOPBACK):
         self.folder = os.path.abspath(str(folder))
         self._settings_path = os.path.join(self.folder, "cluster.json")
         if os.path.exists(self._settings_path):
@@ -46,6 +49,7 @@ class Cluster:
             "id": secrets.token_hex(8), "flavour": flavour, "context_path": context_path, "tls": tls,
             "max_clients": max_clients, "no_quorum_wait": no_quorum_wait, "leader_timeout": leader_timeout,
             "leader_for_each": leader_for_each, "clock_ahead": clock_ahead, "nodes": [{} for _number in range(nodes)],
+            "address": address,
         }
 
     @classmethod
@@ -203,12 +207,12 @@ class Cluster:
         return os.path.join(self.folder, f"node-{index}")
 
     def _listen(self, node):
-        sockets = []
+        sockets, address = [], self._settings.get("address", LOOPBACK)
         for name in PORTS:
-            listener = _bind(node.get(name, 0))
+            listener = _bind(address if name == "application" else LOOPBACK, node.get(name, 0))
             node[name] = listener.getsockname()[1]
             sockets.append(listener)
-        node["url"] = "{}://127.0.0.1:{}{}".format(self._scheme, node["application"], self._settings["context_path"])
+        node["url"] = "{}://{}:{}{}".format(self._scheme, address, node["application"], self._settings["context_path"])
         return sockets
 
     def _spawn(self, index, sockets):
@@ -279,12 +283,12 @@ class Cluster:
 _AGENT = "atlasdb-timelock-lab/1.0"
 
 
-def _bind(port):
+def _bind(address, port):
     # A client's own port may be this one for a moment after its connection ended.
     deadline = time.monotonic() + 5
     while True:
         try:
-            return socket.create_server(("127.0.0.1", port), backlog=1024)
+            return socket.create_server((address, port), backlog=1024)
         except OSError:
             if time.monotonic() >= deadline:
                 raise

@@ -1,0 +1,35 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""PostgreSQL and TimeLock beside a cluster, and the inventory of its workloads."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from pathlib import Path
+
+import yaml
+
+from lab import inventory
+from lab.kubernetes.cluster import Cluster
+from lab.kubernetes.machine import ADDRESS
+from lab.kubernetes.workload import Workload
+from lab.lab import Lab
+
+
+def beside(cluster: Cluster, folder: Path) -> Lab:
+    """A lab without services in the cluster's network, which pods reach. Raises as Lab.up does."""
+    with cluster.inside():
+        return Lab.up(folder, [], address=ADDRESS)
+
+
+def add_to(everything: dict, workloads: Iterable[Workload]) -> None:
+    """To the group `all` of a lab's inventory: one host for each workload."""
+    hosts = everything["children"]["atlasdb_services"].setdefault("hosts", {})
+    hosts |= {workload.name: workload.variables() for workload in workloads}
+
+
+def write_inventory(path: Path, lab: Lab, workloads: Iterable[Workload]) -> None:
+    document = yaml.safe_load(inventory.render(lab.layout, [], lab.settings.timelock_urls))
+    add_to(document["all"], workloads)
+    path.write_text("# written by the lab\n" + yaml.safe_dump(document, sort_keys=False))
