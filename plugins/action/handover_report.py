@@ -9,7 +9,7 @@ from __future__ import annotations
 from ansible.plugins.action import ActionBase
 
 from ..module_utils.planning.outputs.workflow import JOB, success_statistic
-from ..module_utils.report.handover_report import ARGUMENT_SPEC, RULES, file_of, summary, with_earlier
+from ..module_utils.report.handover_report import ARGUMENT_SPEC, RULES, file_of, patches_of, summary, with_earlier
 from ..plugin_utils.output.last_screen import note_verdict
 from ..plugin_utils.output.run_reports import build_report, write_killed_runs_reports, write_report
 
@@ -37,6 +37,7 @@ class ActionModule(ActionBase):
                 note_verdict(screen and [f"The report of this run: {result['page']}", *screen])
                 data["timelock_run"] = with_earlier(told, (task_vars or {}).get("timelock_run"))
                 result["summary"] = told
+                result["patches"] = patches_of(params)
             killed = [] if self._task.check_mode else write_killed_runs_reports(params["directory"])
             return {**result, "killed": killed}
         except OSError as error:

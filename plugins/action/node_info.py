@@ -8,8 +8,14 @@ from __future__ import annotations
 
 from ansible.plugins.action.normal import ActionModule as RunsModule
 
+from ..plugin_utils.actions.node_action import is_workload, result_of
 from ..plugin_utils.actions.reconnecting import Reconnecting
 
 
 class ActionModule(Reconnecting, RunsModule):
     """See the module's documentation."""
+
+    def run(self, tmp=None, task_vars=None):
+        if is_workload(self._task.args):
+            return result_of(self, "node_info", self._task.args, task_vars)
+        return super().run(tmp, task_vars)

@@ -224,11 +224,18 @@ def _of_manager(variables):
     user, command = (_text(variables, f"atlasdb_manager_{what}") for what in ("user", "command"))
     other = f" of manager {hashlib.sha256(command.encode()).hexdigest()[:6]}" if command else ""
     return {
+        **(_of_workload(variables) if manager == "kubernetes" else {}),
         "whose_manager": (f" of {user}" if user else "") + other,
         "pid_file": _text(variables, "atlasdb_pid_file") if has_pid_file(manager) else "",
         "start_command": _command(variables, manager, "start"),
         "stop_command": _command(variables, manager, "stop"),
     }
+
+
+def _of_workload(variables: Mapping) -> dict:
+    """A workload is a machine of its own, although Ansible's connection to it is local."""
+    names = ("atlasdb_kubernetes_context", "atlasdb_kubernetes_namespace", "atlasdb_service_unit")
+    return {"workload": "/".join(filter(None, (_text(variables, name) for name in names))), "is_local": False}
 
 
 def _command(variables: Mapping, manager: str, verb: str) -> str:

@@ -425,6 +425,20 @@ CODES = {
         "Remove nothing from the servers, and migrate no service yet. Fix the failure above, and run the playbook"
         " again: a second run finishes the bootstrap.",
     ),
+    "workload-denied": Code(
+        "plan", "Log in to the cluster, and give that login the Role under 'Kubernetes' in docs/privileges.md."
+    ),
+    "workload-managed": Code(
+        "plan",
+        "Stop that operator, and remove the owner reference for the time of the run. Or move the service by hand.",
+    ),
+    "workload-rollout": Code("plan", "Wait until it has ended, or undo it, then plan again."),
+    "workload-unsupported": Code("plan", "See the limits in docs/kubernetes.md for another way."),
+    "config-shared": Code(
+        "plan",
+        "Delete what else mounts it for the time of the run. If that never reads the file, have its volume list only"
+        " the items that it needs.",
+    ),
     "rehearsal-needs-outage": Code(
         "plan",
         "Choose a time at which an outage of this service is acceptable, and rehearse it then without"

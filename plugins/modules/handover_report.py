@@ -79,6 +79,12 @@ summary:
   description: A summary of the run and of each service's outcome, for programs that do not keep the controller's files.
   returned: success, with O(plan)
   type: dict
+patches:
+  description: The changes that the run has made to workloads of Kubernetes, as files for their charts.
+  returned: success, with O(plan)
+  type: list
+  elements: str
+  version_added: 0.4.0
 killed:
   description: The HTML reports that were written for killed runs.
   returned: success

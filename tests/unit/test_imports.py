@@ -40,8 +40,8 @@ def test_imports_go_in_no_circle() -> None:
 
 
 LAYERS = (
-    "tls", "timelock", "node", "stores", "client_config", "run", "server", "planning", "operations", "procedures",
-    "report",
+    "tls", "timelock", "node", "stores", "client_config", "kubernetes", "run", "server", "planning", "operations",
+    "procedures", "report",
 )  # fmt: skip
 """The folders of module_utils. Each imports only earlier ones, and the files at the top."""
 

@@ -256,7 +256,15 @@ def describe(probe: dict, options: dict, rendered: str | None = None) -> dict:
             look["anew"] = _anew(node, probe)
     except Refusal as refusal:
         look["problems"].append(_of_refusal(refusal))
+    for change in filter(None, (look["planned"], look["anew"])):
+        change["diff"] = shown_of(change["diff"], probe)
     return look
+
+
+def shown_of(diff: str, probe: dict) -> str:
+    """Of a Secret of Kubernetes only the lines that change are shown."""
+    is_secret = (probe.get("workload") or {}).get("is_secret")
+    return "".join(line for line in diff.splitlines(keepends=True) if not (is_secret and line.startswith(" ")))
 
 
 def _anew(node: NodeConfig, probe: dict) -> dict:

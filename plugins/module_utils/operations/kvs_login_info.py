@@ -23,6 +23,8 @@ def try_login_on_node(facts: Mapping, login: Mapping | None, on_node: Callable[[
     route = config.get("way")
     if not login or not route or config["shared"]["mode"] == TIMELOCK:
         return None
+    if facts["probe"].get("workload"):
+        return _untried("nothing is run in a pod")
     servers = _servers(route, facts["probe"]["process"]["sockets"])
     if route["shows_certificate"]:
         return _untried("the service shows a client certificate")

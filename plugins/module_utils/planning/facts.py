@@ -113,6 +113,16 @@ class Node:
         return self.facts.get("probe") or {}
 
     @property
+    def workload(self) -> Mapping:
+        """What only a workload of Kubernetes has; empty for a host."""
+        return self.probe.get("workload") or {}
+
+    @property
+    def replicas(self) -> int:
+        """How many processes of the service it stands for."""
+        return self.workload.get("replicas", 1)
+
+    @property
     def mode(self) -> str | None:
         return self.config.get("mode")
 
@@ -367,6 +377,10 @@ class Service:
     @cached_property
     def names(self) -> list:
         return [node.name for node in self.nodes]
+
+    @property
+    def replicas(self) -> int:
+        return sum(node.replicas for node in self.nodes)
 
     @cached_property
     def read(self) -> list:

@@ -19,6 +19,7 @@ from .procedures import rehearsal
 from .procedures.rename import wrong_request
 from .procedures.rollback import without_timelock
 from .service import plan_service
+from .sessions.pods import with_sockets
 from .sessions.visibility import clients_of, note_overlooked_clients, other_clients, unidentified_clients
 
 
@@ -67,7 +68,10 @@ def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dic
     bounds = {name: bound for name, (_namespace, bound) in identified.items()}
     edges = depends(services, settings["servers"], settings["resolve"])
     depending = dependents(edges, bounds, stores, settings["direction"] == MIGRATE)
-    read = {name: tuple(map(Node.of, members)) for name, members in services.items()}
+    read = {
+        name: tuple(with_sockets(Node.of(node), stores.get(name) or {}) for node in members)
+        for name, members in services.items()
+    }
     between = (
         inventory.disputed_nodes(nodes, stores, settings["direction"]),
         inventory.split_services(services, settings["playing"]),

@@ -13,6 +13,7 @@ from .checks import first_start, node_checks, store_checks, timelock_checks, wal
 from .checks.configuration_checks import is_on_another_timelock, lists_of_servers
 from .checks.manual_migration import needed_repair, requested_repair
 from .checks.timestamp_source_checks import find_drift, note_rewritten_at_start
+from .checks.workloads import check_workloads
 from .facts import HELD, MIGRATE, MOVES, NEW, NEW_LIST, REFUSED, REHEARSE, RENAME, REVERSE, Course, Request, Service
 from .node_state import NodeState
 from .procedures import migrate, new_service, rehearsal, rename, rollback as reverse, server_list
@@ -42,6 +43,7 @@ def plan_service(service: Service, inventory_refusals: Iterable[Refusal | str]) 
     procedure = procedure_for(service.request)
     course = procedure.course(service)
     findings = [finding for check in procedure.checks for finding in check(service, course)]
+    findings = [*check_workloads(service, course), *findings]
     by_inventory = list(inventory_refusals)
     sound = service.state is not None and not _unsound([*by_inventory, *findings])
     refusals = _once([*by_inventory, *node_checks.check_nodes_ready(service, course, sound), *findings])

@@ -49,7 +49,9 @@ def fast_forward(caller: Coordinator, given: Given) -> Forwarded:
     # A rename's TS does not come from the store, which may never have held a number.
     if given.plan.todo != RENAME:
         checks.ts_of(given.plan, bound.store, forwarded.fresh_timestamp)
-    forwarded.young = checks.are_young(bound.proofs, known.max_proof_age)
+    # A deployment undoes the hold of a workload from anywhere, so that is proved again right before the invalidation.
+    is_perishable = any(proof.get("is_perishable") for proof in bound.proofs)
+    forwarded.young = not is_perishable and checks.are_young(bound.proofs, known.max_proof_age)
     return forwarded
 
 

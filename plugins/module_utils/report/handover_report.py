@@ -39,6 +39,13 @@ def file_of(params: dict, ending: str) -> str:
     return os.path.join(params["directory"], f"{params['plan']['run_id']}.{ending}")
 
 
+def patches_of(params: dict) -> list[str]:
+    """The patches that the run has left for the charts of its workloads."""
+    nodes = (node for service in params["plan"]["services"].values() for node in service["nodes"])
+    paths = (journal.patch_file(params["directory"], params["plan"]["run_id"], node) for node in nodes)
+    return list(filter(os.path.exists, paths))
+
+
 def report_of(params: dict, made: str, by: dict) -> dict:
     """The report as a document; ``made`` and ``by`` as in ``document``. Raises OSError.
 

@@ -198,6 +198,11 @@ def read(path: str, service: str | None = None) -> list:
     return [line for line in lines if isinstance(line, dict) and all(key in line for key in _OF_EVERY_LINE)]
 
 
+def patch_file(folder: str, run_id: str, node: str) -> str:
+    """Where a run leaves its change to the configuration of a workload, beside the journal."""
+    return os.path.join(folder, f"{run_id}.{node.replace(os.sep, '-')}.patch")
+
+
 def by_service(lines: list) -> dict:
     """The lines grouped by service. An unknown name gives an empty list."""
     found = defaultdict(list)

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import secrets
+from collections.abc import Mapping
 
 from ...module_utils.refusal import Refusal
 from ...modules.node_call import NODE_MODULES
@@ -42,7 +43,22 @@ class NodeAction(Reconnecting):
     def on_node(self, module: str, arguments: dict, task_vars: dict) -> dict:
         """The result of the collection's ``module`` on the node; arguments that are None are left out."""
         given = {key: value for key, value in arguments.items() if value is not None}
-        return self._execute_module(**call_of(module, given), task_vars=task_vars)
+        return result_of(self, module, given, task_vars)
+
+
+def is_workload(arguments: Mapping) -> bool:
+    """Whether the ``arguments`` of a node's module are for a workload of Kubernetes."""
+    service = arguments.get("service")
+    return isinstance(service, Mapping) and service.get("manager") == "kubernetes"
+
+
+def result_of(action: Reconnecting, module: str, arguments: dict, task_vars: dict) -> dict:
+    """The result of the collection's ``module`` on the host. For a workload the controller does that work."""
+    if module in NODE_MODULES and is_workload(arguments):
+        from ...module_utils.operations.on_kubernetes import on_kubernetes  # no host pays for this
+
+        return on_kubernetes(module, arguments, action._task.check_mode)
+    return action._execute_module(**call_of(module, arguments), task_vars=task_vars)
 
 
 def call_of(module: str, arguments: dict) -> dict:

@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from ...module_utils.proofs import later_stamp, stamp_now
-from .node_action import call_of
+from .node_action import result_of
 from .reconnecting import Reconnecting
 
 
@@ -28,7 +28,7 @@ class TimedAction(Reconnecting):
     def run(self, tmp=None, task_vars=None):
         result = super().run(tmp, task_vars)
         began = stamp_now()
-        result.update(self._execute_module(**call_of(self.module, self._task.args), task_vars=task_vars))
+        result.update(result_of(self, self.module, self._task.args, task_vars))
         taken = later_stamp(began, float(result.pop(self.elapsed, 0.0) or 0.0))
         return {**result, **self.stamped(result, taken, task_vars)}
 

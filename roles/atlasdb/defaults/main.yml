@@ -19,6 +19,10 @@ atlasdb_stop_command: ""
 atlasdb_pid_file: ""
 atlasdb_manager_user: ""
 atlasdb_manager_command: ""
+atlasdb_kubernetes_context: ""
+atlasdb_kubernetes_namespace: ""
+atlasdb_kubernetes_container: ""
+atlasdb_kubernetes_paused: []
 atlasdb_service_ports: []
 atlasdb_health_url: ""
 atlasdb_log_path: ""

@@ -120,18 +120,40 @@ argument_specs:
       atlasdb_service_manager:
         type: str
         default: systemd
-        choices: [systemd, sysvinit, sls, command, supervisord, podman, docker]
+        choices: [systemd, sysvinit, sls, command, supervisord, podman, docker, kubernetes]
         description:
           - How the service is started and stopped. V(systemd) is a unit, V(sysvinit) a script in C(/etc/init.d), V(sls)
             a folder with C(service/bin/init.sh), V(command) any two commands with a pid file, V(supervisord) a program
-            of supervisord, and V(podman) or V(docker) a container.
+            of supervisord, and V(podman) or V(docker) a container. With V(kubernetes) the host stands for a workload.
       atlasdb_service_unit:
         type: str
         default: "{{ atlasdb_service_name | default('') }}"
         description:
           - The name of the unit for V(systemd), of the script for V(sysvinit). For V(sls) it is the service's root
             folder, for V(command) any label. For V(supervisord) it is the program's name, for V(podman) and V(docker)
-            the container's.
+            the container's. For V(kubernetes) it is V(deployment/NAME) or V(statefulset/NAME).
+      atlasdb_kubernetes_context:
+        type: str
+        default: ""
+        description:
+          - The context of C(kubectl) that has the workload. By default it is the current one.
+      atlasdb_kubernetes_namespace:
+        type: str
+        default: ""
+        description:
+          - The workload's namespace. By default it is that of the context.
+      atlasdb_kubernetes_container:
+        type: str
+        default: ""
+        description:
+          - The container with the service. By default it is the only one that mounts O(atlasdb_config_path).
+      atlasdb_kubernetes_paused:
+        type: list
+        elements: str
+        default: []
+        choices: [argocd, flux, keda]
+        description:
+          - The tools that manage the workload, and that you have paused for the time of the run.
       atlasdb_start_command:
         type: str
         default: ""

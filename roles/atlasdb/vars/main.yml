@@ -17,6 +17,22 @@ atlasdb_service: >-
     'stop_timeout': atlasdb_stop_timeout,
     'stop_kill': atlasdb_stop_kill,
     'start_timeout': atlasdb_start_timeout,
+  } if atlasdb_service_manager != 'kubernetes' else atlasdb_workload }}
+atlasdb_workload: >-
+  {{ {
+    'manager': 'kubernetes',
+    'unit': atlasdb_service_unit,
+    'context': atlasdb_kubernetes_context,
+    'namespace': atlasdb_kubernetes_namespace,
+    'container': atlasdb_kubernetes_container,
+    'paused': atlasdb_kubernetes_paused,
+    'stop_timeout': atlasdb_stop_timeout,
+    'start_timeout': atlasdb_start_timeout,
+    'has_checker': atlasdb_validate_command is truthy,
+    'fenced': timelock_part.fenced | default(false),
+    'accept_unproven': timelock_accept_unproven | default('', true) | string,
+    'reports': hostvars['localhost'].timelock_report_folder | default(''),
+    'host': inventory_hostname,
   } }}
 atlasdb_files_looked_at:
   install: "{{ atlasdb_look.content.files.install.sha256 }}"

@@ -44,7 +44,8 @@ def test_a_default_is_of_the_type_that_is_documented(role):
 
 def test_the_documented_service_managers_are_those_that_there_are():
     of_modules = yaml.safe_load(ModuleDocFragment.DOCUMENTATION)["options"]["service"]["suboptions"]["manager"]
-    assert documented("atlasdb")["atlasdb_service_manager"]["choices"] == of_modules["choices"] == [*MANAGERS]
+    assert documented("atlasdb")["atlasdb_service_manager"]["choices"] == [*MANAGERS, "kubernetes"]
+    assert of_modules["choices"] == [*MANAGERS]
 
 
 def test_one_option_for_java_need_not_be_a_list():

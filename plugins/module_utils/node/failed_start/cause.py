@@ -70,7 +70,7 @@ class Cause:
             hint = "With atlasdb_log_path, the end of its log would stand here."
             evidence.append(f"Nothing new is in {places}." if places else hint)
         texts = [printed, *logged] if status else [*logged, printed]
-        line = _most_telling([_lines(text, secrets) for text in texts], probe.running)
+        line = telling_line(texts, secrets, probe.running)
         full = self._full_disk(probe)
         parts = [full, f"exit status {status}" if status and not probe.running else "", line]
         evidence = [f"On the node, {full}.", *evidence] if full else evidence
@@ -117,10 +117,11 @@ def _lines(text: str, secrets: set[str]) -> list[str]:
     return shown if any(map(_TELLING.search, shown)) else list(filter(_TELLING.search, lines))[-1:] + shown
 
 
-def _most_telling(texts: list[list[str]], is_running: bool) -> str:
+def telling_line(texts: list[str], secrets: set[str], is_running: bool) -> str:
     """The last error of the first text that has one. Without any, the last words of a service that has ended."""
-    for lines in texts:
+    shown = [_lines(text, secrets) for text in texts]
+    for lines in shown:
         for line in reversed(lines):
             if found := _TELLING.search(line):
                 return line if len(line) <= _SHORT_LENGTH else line[found.start() :]
-    return "" if is_running else next((lines[-1] for lines in texts if lines), "")
+    return "" if is_running else next((lines[-1] for lines in shown if lines), "")

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass
 
 from ...refusal import Refusal
@@ -37,13 +38,17 @@ def read_epoch(beside: Beside) -> dict | None:
 
 def require_current(beside: Beside, run: Run) -> bool:
     """Whether ``run`` is new to the node. Raises Refusal operator-lock-lost if another run has taken over."""
-    found = read_epoch(beside)
+    return is_new_run(read_epoch(beside), run, beside.path)
+
+
+def is_new_run(found: Mapping | None, run: Run, where: str) -> bool:
+    """The same, given the epoch that was ``found`` for the configuration ``where``."""
     if found is None:
         return True
     if found["service"] != run.service:
         raise Refusal(
             "inventory-node-shared",
-            f"{beside.path} was handled as the configuration of service {found['service']}, not of {run.service}.",
+            f"{where} was handled as the configuration of service {found['service']}, not of {run.service}.",
             f"If that is the same service, call it {found['service']} again in atlasdb_service_name. If not, give each "
             "a configuration file of its own.",
         )

@@ -75,6 +75,11 @@ def java_options(processes: Processes, pids: list[int]) -> list[str]:
     return sorted({name for pid in pids for name in _options_of(processes, pid) if _MATTERING.match(name)})
 
 
+def options_in(text: str) -> list[str]:
+    """The names of the relevant options in a command line, which may be a shell's."""
+    return sorted(set(filter(_MATTERING.match, re.findall(r"""(?<![\w-])-D([^\s="']+)""", text))))
+
+
 _DETOUR = re.compile(r"(https?\.p|socksP)roxyHost|java\.net\.useSystemProxies|jdk\.net\.hosts\.file|sun\.net\.spi\.")
 
 

@@ -79,11 +79,11 @@ def check_leaders_are_nodes(service: Service, course: Course) -> list:
     counts = [(_leaders(node, course), node.config["quorum"]) for node in service.read]
     named = max((count or 0 for count, _quorum in counts), default=0)
     quorums = [quorum for count, quorum in counts if count == 0]
-    if named > len(service.nodes):
-        found = f"The leader block of {service.name} names {named} nodes, and the inventory {len(service.nodes)}."
-    elif max(quorums, default=0) > len(service.nodes):
+    if named > service.replicas:
+        found = f"The leader block of {service.name} names {named} nodes, and the inventory {service.replicas}."
+    elif max(quorums, default=0) > service.replicas:
         found = f"The leader block of {service.name} needs {max(quorums)} nodes."
-        found += f" The inventory has {len(service.nodes)}."
+        found += f" The inventory has {service.replicas}."
     else:
         return [_UNCOUNTED] if quorums else []
     return [service.request.unless_accepted(Refusal("inventory-node-missing", found))]

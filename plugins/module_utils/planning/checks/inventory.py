@@ -188,6 +188,8 @@ def _means(node: dict) -> dict:
 
 def _machine(node: dict) -> tuple:
     """A machine is identified by address and SSH port, since several machines may share an address."""
+    if node.get("workload"):
+        return node["workload"], ""
     return ("127.0.0.1", "") if node.get("is_local") else (node["host"], node["port"])
 
 

@@ -63,7 +63,7 @@ def is_back(service: Service) -> bool:
 
 def quorum(service: Service) -> int:
     """The number of nodes that must be up before one leads and issues timestamps; all nodes if unknown."""
-    return max(node.config.get("quorum", 1) or len(service.nodes) for node in service.nodes)
+    return max(node.config.get("quorum", 1) or service.replicas for node in service.nodes)
 
 
 def _on_record(service: Service) -> str | None:
@@ -119,7 +119,7 @@ def timestamp_source(service: Service, _course: Course) -> list:
 
 def _old_configuration(service: Service) -> list:
     """Several nodes need a leader block, which only the file from before the migration has."""
-    count, needed = len(service.nodes), quorum(service)
+    count, needed = service.replicas, quorum(service)
     found: list = []
     if needed > count:
         found.append(

@@ -24,6 +24,7 @@ from ...stores.clients.pgbouncer import Console
 from ...stores.clients.poolers import PGBOUNCER, PoolerHost, is_held_by, is_loopback, without_spare_poolers
 from ...stores.clients.sessions import behind, listed
 from ..facts import MIGRATE, Node, Record
+from .pods import sockets_of_pods, with_sockets
 
 _PROGRAMS = (PGBOUNCER, "haproxy")
 """These count as poolers on any port. Another program counts on a port that the nodes' configuration names."""
@@ -60,6 +61,8 @@ def follow_nodes_to_store(store: Mapping, nodes: Sequence[Node], probes: Sequenc
         return {}
     names = _names(nodes, asked.kvs)
     store = {**store, "view": {**store["view"], "names": names}}
+    of_pods = {"pod_sockets": sockets_of_pods(store, nodes)}
+    nodes = [with_sockets(node, of_pods) for node in nodes]
     told = {(one["address"], one["port"]) for one in store["sessions"]}
     hidden = [node for node in nodes if node.running and node.config and not local_ends_of(node) & told]
     probes = [probe for probe in probes if probe.get("pooler")]
@@ -73,7 +76,7 @@ def follow_nodes_to_store(store: Mapping, nodes: Sequence[Node], probes: Sequenc
     elif hidden:
         found.update(_found(store, hidden, probes, asked, _is_relayed(store, nodes, hidden, asked)))
     others = [node for node in hidden if node.name not in found["shown"] and not _goes_straight(store, node, asked)]
-    return {**found, "through": {node.name: _entries(node) for node in others if _entries(node)}}
+    return {**found, **of_pods, "through": {node.name: _entries(node) for node in others if _entries(node)}}
 
 
 def _found(store: Mapping, hidden: Sequence[Node], probes: Sequence[Mapping], asked: Asked, relayed: bool) -> dict:
@@ -228,10 +231,12 @@ def _will_be_fenced(store: Mapping, hidden: Sequence[Node], asked: Asked) -> boo
     """Whether a fence is asked for, and each node has tried its new login.
 
     The fence's own checks refuse unless that login arrives in this database as itself. Then the old one does so too,
-    and is shut out behind the pooler as anywhere.
+    and is shut out behind the pooler as anywhere. No pod can try a login: there the old one must have a session.
     """
-    trials = [node.facts.get("login_tried") or {} for node in hidden]
+    trials = [node.facts.get("login_tried") or {} for node in hidden if not node.workload]
     wanted = bool((store.get("fence") or {}).get("new")) and asked.direction == MIGRATE
+    if wanted and len(trials) < len(hidden):
+        wanted = any(one["user"] == store["fence"]["old"] for one in store["sessions"])
     return wanted and all(one.get("sessions") or one.get("denied") for one in trials)
 
 

@@ -185,6 +185,8 @@ def _not_shown(service: Service, hidden: list) -> Refusal:
     """The refusal for nodes that are missing from the view, with the one thing that would show them."""
     who, kind = ", ".join(hidden), STORE if is_postgres(service) else _kind(service)
     entries = sorted({end for name in hidden for end in service.store.get("through", {}).get(name, [])})
+    if any(node.workload for node in service.nodes if node.name in hidden):
+        return Refusal("probe-blind", f"The store does not show a session of each pod of {who}.", _FENCE_PODS)
     if not entries:
         return Refusal("probe-blind", _BLIND[kind].format(who), _SHOW_IT[kind])
     found = f"The store shows no session of {who}: they connect to {', '.join(entries)}"
@@ -359,6 +361,11 @@ _ASK_THE_SPARE = (
     f" list, or put its host into the group {GROUP}."
 )
 _FENCE_IT = f"Take the nodes' addresses out of timelock_kvs_known_clients, or give them their own. {_OR_A_FENCE}"
+_FENCE_PODS = (
+    "See that every pod is ready, and that atlasdb_kvs_overrides names their database, with a login that has"
+    " pg_read_all_stats. If a pooler or a translation of addresses hides the pods, put up a fence"
+    " (atlasdb_kvs_new_login)."
+)
 _SAME_WAY = (
     "Correct hosts, port and database in atlasdb_kvs_overrides, or leave them out: then the collection connects as the"
     " nodes do."

@@ -140,6 +140,7 @@ def _rolls_back(given: Given) -> bool:
     # Only a rename that has given a node the new namespace can be undone.
     if known.direction == RENAME and not any("started" in start for start in given.started):
         return False
-    failed = [start.get("failed") for start in given.started[: len(known.first_nodes)]]
+    firsts = given.started[: len(known.first_nodes)]
+    failed = [start.get("failed") and not start.get("serves_in_part") for start in firsts]
     # If none has failed, the code means that the namespace does not move.
     return all(failed) or (failure.code == "node-not-on-timelock" and not any(failed))

@@ -21,7 +21,10 @@
   atlasdb.timelock.say:
     lines: >-
       {{ timelock_lines | default([])
+         + timelock_report.patches | default([]) | map('regex_replace', '^', timelock_before_patch) | list
          + ([] if timelock_report is skipped
             else ['The report of this run: ' ~ timelock_report.page] if timelock_report.summary is defined
             else ['The report could not be written: ' ~ timelock_report.msg | default('no reason given')]) }}
+  vars:
+    timelock_before_patch: "The next deployment brings the old file back, unless its chart or repository gets this patch: "
   run_once: true

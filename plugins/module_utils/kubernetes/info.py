@@ -1,0 +1,131 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The facts of a workload, as node_info has those of a host. Nothing here writes."""
+
+from __future__ import annotations
+
+import base64
+import shlex
+import time
+from typing import Any
+
+from ..node.files.disk import sha256
+from ..node.files.names import is_hold
+from ..node.files.switching import SWITCHED
+from ..node.processes.java import options_in
+from ..node.tls.client_ssl import UNCHECKED, Finding
+from .cause import cause_of
+from .mounts import Key
+from .objections import objections, rollout_of
+from .pods import seconds_of
+from .switching import last_switch
+from .workload import Workload
+
+_PROXIES = ("istio-proxy", "linkerd-proxy", "consul-dataplane", "envoy-sidecar", "kuma-sidecar")
+_UNREACHED = Finding(UNCHECKED, "", "whether the pods reach TimeLock, and have the files of timelock_client_ssl")
+_NO_PROBE = {
+    "code": "probe-blind",
+    "found": "The container has no readinessProbe, so it counts as serving as soon as it runs.",
+    "do": "Give it one: a slow start may be taken for a failed one.",
+    "is_grave": False,
+}
+
+
+def look(workload: Workload, asks_reach: bool) -> dict[str, Any]:
+    """The result of node_info. ``workload`` in it has what only a workload has."""
+    notes, settings, own = workload.notes, workload.settings, workload.own_files
+    hold, switch, live = notes.hold, notes.switch, workload.live_pods
+    is_intact = workload.is_gated and is_hold(workload.content(workload.install))
+    cause = None if workload.serves or (hold and not live) else cause_of(workload)
+    grave = [{"code": one.code, "found": one.found, "do": one.do, "is_grave": True} for one in objections(workload)]
+    embedded = switch and switch.embedded
+    return {
+        "files": {
+            "install": _file(settings.path, workload.content(workload.install)),
+            "runtime": own.runtime and _file(settings.runtime_path, workload.text_of(own.runtime)),
+        },
+        "same_file": _which_file(workload, workload.install),
+        "same_runtime_file": workload.runtime and _which_file(workload, workload.runtime),
+        "kept_content_b64": _kept(workload, hold and hold.sha256),
+        "embedded": embedded and {f"{name}_b64": _kept(workload, one) for name, one in embedded._asdict().items()},
+        "hold": hold and hold._asdict(),
+        "hold_intact": bool(hold) and is_intact,
+        "hold_undone": bool(hold) and not is_intact and workload.has_known_file,
+        "seen_before": workload.was_seen,
+        "switched": switch and {"how": switch.how, "run_id": switch.run_id, "sha256": switch.new.install},
+        "as_switched": last_switch(workload) == SWITCHED,
+        "epoch": notes.epoch,
+        "process": _process(workload),
+        "clock": time.time(),
+        "java_options": _java_options(workload),
+        "objections": grave + ([] if "readinessProbe" in workload.container else [_NO_PROBE]),
+        "start_command": shlex.join(
+            [*workload.kubectl.command, "scale", workload.name, f"--replicas={_replicas(workload)}"]
+        ),
+        "manager_state": workload.readiness,
+        "why_not_startable": None,
+        "health": {"ok": workload.serves, "detail": workload.readiness},
+        "cause": cause and {"line": cause.line, "evidence": cause.evidence},
+        "atlasdb_version": None,
+        "missing_files": [],
+        "unreadable_files": [],
+        "reach": {"findings": [_UNREACHED._asdict()], "servers": {}, "detours": []} if asks_reach else None,
+        "workload": {
+            "name": workload.name,
+            "replicas": _replicas(workload),
+            "addresses": [pod.addresses for pod in live if pod.addresses],
+            "proxies": sorted({one["name"] for pod in live for one in pod.containers}.intersection(_PROXIES)),
+            "rollout": rollout_of(workload),
+            "lost": sorted(name for uid, name in workload.unproved.items() if uid not in {pod.uid for pod in live}),
+            "is_secret": any(key.is_secret for key in workload.keys),
+        },
+    }
+
+
+def _replicas(workload: Workload) -> int:
+    """How many a start by a run would give it."""
+    switch = workload.notes.switch
+    return workload.replicas_before or (switch.hold.replicas if switch else 0) or 1
+
+
+def _file(path: str | None, content: bytes) -> dict[str, Any]:
+    return {
+        "path": path, "exists": True, "content_b64": base64.b64encode(content).decode(), "sha256": sha256(content),
+        "is_symlink": False, "is_mount": False, "writable": {"ok": True, "detail": ""},
+    }  # fmt: skip
+
+
+def _kept(workload: Workload, wanted: str | None) -> str | None:
+    return base64.b64encode(workload.text_of(wanted)).decode() if wanted else None
+
+
+def _which_file(workload: Workload, key: Key) -> str:
+    return f"{workload.objects[key.source]['metadata']['uid']}:{key.key}"
+
+
+def _process(workload: Workload) -> dict[str, Any]:
+    """Nothing tells which connections a pod has. The plan finds those to the store by the pod's address."""
+    live, switch = workload.live_pods, workload.notes.switch
+    starts = list(filter(None, (pod.started_at(workload.container["name"]) for pod in live)))
+    metadata = workload.objects[workload.install.source]["metadata"]
+    times = [metadata["creationTimestamp"], *(one.get("time") for one in metadata.get("managedFields", []))]
+    # A run has seen the end of every pod from before its switch.
+    is_switched = switch and switch.how == SWITCHED
+    return {
+        "running": bool(live),
+        "pids": [{"pid": pod.name, "start": pod.uid} for pod in live],
+        "started_at": max(starts, default=None),
+        "older_than_file": bool(starts) and not is_switched and min(starts) < max(map(seconds_of, filter(None, times))),
+        "listening_anywhere": bool(workload.ready_pods),
+        "sockets": [],
+        "connected": [],
+    }
+
+
+def _java_options(workload: Workload) -> list[str]:
+    """A start script may take options from any variable, such as JAVA_OPTS."""
+    container = workload.container
+    values = (one.get("value", "") for one in container.get("env", []))
+    return options_in(" ".join([*container.get("command", []), *container.get("args", []), *values]))

@@ -1,0 +1,131 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The cluster's API, through the operator's own ``kubectl``. What is written goes by standard input."""
+
+from __future__ import annotations
+
+import json
+import re
+import subprocess
+from collections.abc import Sequence
+from typing import Any, Dict
+
+from ..refusal import Refusal
+
+Object = Dict[str, Any]
+"""An object of the API, as JSON gives it."""
+
+FIELD_MANAGER = "atlasdb-timelock"
+_SECONDS = 30
+_AS_JSON = ("--output=json", "--show-managed-fields")
+_CHANGED = re.compile(r"\((Conflict|AlreadyExists|NotFound)\)|object has been modified|no new finalizers")
+_DENIED = re.compile(r"[Ff]orbidden|Unauthorized|must be logged in|[Ii]nvalid|BadRequest|denied the request")
+_QUOTES_OBJECT = re.compile(r"(map\[|[{]|\[\]byte).*", re.DOTALL)
+_REACH_IT = "See that kubectl reaches the cluster from here, and check atlasdb_kubernetes_context."
+
+
+class Unsettled(Refusal):
+    """A call that may or may not have had its effect, or whose object has changed. Only reading again tells."""
+
+
+class WouldChange(Exception):
+    """Raised in check mode, in place of the first write."""
+
+
+def name_of(found: Object) -> str:
+    """The object as kubectl calls it, such as ``deployment/orders``."""
+    return f"{found['kind'].lower()}/{found['metadata']['name']}"
+
+
+class Kubectl:
+    """One namespace of one cluster. An empty ``context`` or ``namespace`` is the one that kubectl takes by itself.
+
+    Every method raises Unsettled, or Refusal ``workload-denied`` or ``controller-requirements``.
+    """
+
+    def __init__(self, context: str, namespace: str, check_mode: bool) -> None:
+        named = {"context": context, "namespace": namespace}
+        self.command = ["kubectl", *(f"--{option}={value}" for option, value in named.items() if value)]
+        self._check_mode = check_mode
+
+    def get(self, names: Sequence[str]) -> dict[str, Object]:
+        """Those of the objects that exist. They are read in this order."""
+        return {name_of(one): one for one in self._objects("get", *names, "--ignore-not-found", *_AS_JSON)}
+
+    def find(self, kinds: str, *selectors: str) -> list[Object]:
+        return self._objects("get", kinds, *selectors, "--output=json")
+
+    def log(self, pod: str, container: str, *options: str) -> str:
+        return self._run("logs", pod, f"--container={container}", "--tail=200", "--limit-bytes=200000", *options)
+
+    def may(self, requests: Sequence[Object]) -> list[bool]:
+        """Whether the login may do each of ``requests``, which are the resource attributes of a review."""
+        review = {"apiVersion": "authorization.k8s.io/v1", "kind": "SelfSubjectAccessReview"}
+        items = [{**review, "spec": {"resourceAttributes": request}} for request in requests]
+        given = {"apiVersion": "v1", "kind": "List", "items": items}
+        answers = self._run("create", "--filename=-", "--validate=false", "--output=jsonpath={.status.allowed} ",
+                            given=given)  # fmt: skip
+        return [answer == "true" for answer in answers.split()]
+
+    def create(self, new: Object) -> Object:
+        return self._write("create", "--filename=-", "--validate=false", given=new)
+
+    def patch(self, found: Object, patch: Object) -> Object:
+        """The object after a strategic merge, which is made only if it is still as it was ``found``."""
+        metadata = {**patch.get("metadata", {}), "resourceVersion": found["metadata"]["resourceVersion"]}
+        return self._write("patch", name_of(found), "--patch-file=/dev/stdin", given={**patch, "metadata": metadata})
+
+    def patch_each(self, names: Sequence[str], patch: Object) -> None:
+        self._require_effects()
+        self._run("patch", *names, "--patch-file=/dev/stdin", f"--field-manager={FIELD_MANAGER}", given=patch)
+
+    def delete(self, names: Sequence[str]) -> None:
+        self._require_effects()
+        self._run("delete", *names, "--wait=false", "--ignore-not-found")
+
+    def _require_effects(self) -> None:
+        if self._check_mode:
+            raise WouldChange
+
+    def _write(self, *arguments: str, given: Object) -> Object:
+        self._require_effects()
+        return self._objects(*arguments, f"--field-manager={FIELD_MANAGER}", *_AS_JSON, given=given)[0]
+
+    def _objects(self, *arguments: str, given: Object | None = None) -> list[Object]:
+        try:
+            answer = json.loads(self._run(*arguments, given=given).strip() or '{"items": []}')
+        except ValueError:
+            raise Unsettled("node-unreachable", f"kubectl {arguments[0]} has printed no JSON.", _REACH_IT) from None
+        return list(answer.get("items", [answer]))
+
+    def _run(self, *arguments: str, given: Object | None = None) -> str:
+        call = f"kubectl {' '.join(word for word in arguments if not word.startswith('-'))}"
+        try:
+            ended = subprocess.run(
+                [*self.command, *arguments], input=json.dumps(given) if given else "", capture_output=True,
+                encoding="utf-8", errors="replace", timeout=_SECONDS, check=False,
+            )  # fmt: skip
+        except OSError as error:
+            found = f"kubectl cannot be run on the controller: {error.strerror}."
+            raise Refusal("controller-requirements", found, "Install kubectl, in a folder of PATH.") from None
+        except subprocess.TimeoutExpired:
+            raise Unsettled("node-unreachable", f"{call} has had no answer in {_SECONDS} s.", _REACH_IT) from None
+        if ended.returncode:
+            raise _failure(call, ended.stderr, given)
+        return ended.stdout
+
+
+def _failure(call: str, printed: str, given: Object | None) -> Refusal:
+    """The API and its webhooks may quote what they were ``given``, in any spelling. So little is told of data."""
+    said = _QUOTES_OBJECT.sub("...", (printed.strip().splitlines() or ["no reason given"])[-1])[:400]
+    if given and given.keys() & {"data", "binaryData"}:
+        reason = _CHANGED.search(printed) or _DENIED.search(printed)
+        said = f"{reason[0] if reason else 'no answer'} (the rest is hidden, since it may quote the configuration)"
+    found = f"{call} has failed: {said.rstrip('.')}."
+    if _CHANGED.search(printed):
+        return Unsettled("config-changed", found, "Find what changes the workload all the time, and pause that.")
+    if _DENIED.search(printed) and not printed.startswith("Unable to connect"):
+        return Refusal("workload-denied", found)
+    return Unsettled("node-unreachable", found, _REACH_IT)

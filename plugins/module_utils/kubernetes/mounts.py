@@ -1,0 +1,111 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""From a path in a container to the key of a ConfigMap or a Secret that is mounted there."""
+
+from __future__ import annotations
+
+import base64
+import posixpath
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from ..refusal import Refusal
+from .kubectl import Object
+
+_MOUNT_IT = "Mount the file from a ConfigMap or a Secret, deploy that, and plan again."
+
+
+class Key(NamedTuple):
+    """A ``key`` of the ``source``, such as ``configmap/orders``."""
+
+    source: str
+    key: str
+
+    def __str__(self) -> str:
+        return f"{self.key} of {self.source}"
+
+    @property
+    def is_secret(self) -> bool:
+        return self.source.startswith("secret/")
+
+    def content(self, source: Object) -> bytes | None:
+        field, is_encoded = self._field(source)
+        value = source.get(field, {}).get(self.key)
+        return None if value is None else base64.b64decode(value) if is_encoded else value.encode()
+
+    def patch(self, source: Object, content: bytes) -> Object:
+        """What gives this key of ``source`` the ``content``, and leaves the others."""
+        field, is_encoded = self._field(source)
+        return {field: {self.key: (base64.b64encode(content) if is_encoded else content).decode()}}
+
+    def _field(self, source: Object) -> tuple[str, bool]:
+        return ("binaryData", True) if self.key in source.get("binaryData", {}) else ("data", self.is_secret)
+
+
+def container_with(spec: Object, path: str, named: str) -> Object:
+    """The container of the pod ``spec`` that is ``named``, or else the only one that has ``path`` from a volume."""
+    containers = spec["containers"]
+    fitting = [one for one in containers if (one["name"] == named if named else _mount_of(one, path))]
+    if len(fitting) == 1 or not (named or fitting):
+        return dict((fitting or containers)[0])
+    names = ", ".join(one["name"] for one in fitting or containers)
+    found = f"There is no container {named}, only {names}." if named else f"The containers {names} all mount {path}."
+    raise Refusal("probe-blind", found, "Name the one with the service in atlasdb_kubernetes_container.")
+
+
+def keys_at(spec: Object, container: Object, path: str) -> list[Key]:
+    """The keys that may be at ``path``. Of those that exist the last one counts. Raises Refusal."""
+    mount = _mount_of(container, path)
+    if mount is None:
+        found = f"No volume of the container {container['name']} has {path}: the file is in the image, or nowhere."
+        raise Refusal("config-not-writable", found, f"If the path is wrong, correct it in the inventory. {_MOUNT_IT}")
+    volume = next((one for one in spec.get("volumes", []) if one["name"] == mount["name"]), {})
+    if mount.get("subPathExpr") or not volume.keys() & {"configMap", "secret", "projected"}:
+        raise Refusal("config-not-writable", f"{path} {_origin(spec, mount, volume)}.", _MOUNT_IT)
+    inside = posixpath.normpath(posixpath.join(mount.get("subPath", ""), posixpath.relpath(path, mount["mountPath"])))
+    keys = []
+    for source, items in _sources(volume):
+        listed = [item["key"] for item in items if posixpath.normpath(item["path"]) == inside]
+        keys += [Key(source, key) for key in (listed if items else [inside])]
+    return keys
+
+
+def mounts(spec: Object, key: Key) -> bool:
+    """Whether a container of the pod ``spec`` has ``key`` as a file."""
+    containers = [*spec.get("initContainers", []), *spec["containers"]]
+    for volume in spec.get("volumes", []):
+        used = [one for each in containers for one in each.get("volumeMounts", []) if one["name"] == volume["name"]]
+        for source, items in _sources(volume):
+            paths = [item["path"] for item in items if item["key"] == key.key] if items else [key.key]
+            if source == key.source and any(_is_within(path, one.get("subPath", "")) for path in paths for one in used):
+                return True
+    return False
+
+
+def _is_within(path: str, folder: str) -> bool:
+    return f"{posixpath.normpath(f'/./{path}')}/".startswith(f"{posixpath.normpath(f'/./{folder}').rstrip('/')}/")
+
+
+def _mount_of(container: Object, path: str) -> Object | None:
+    above = [one for one in container.get("volumeMounts", []) if _is_within(path, one["mountPath"])]
+    return max(above, key=lambda one: len(one["mountPath"].rstrip("/")), default=None)
+
+
+def _sources(volume: Object) -> Iterator[tuple[str, list[Object]]]:
+    """The ConfigMaps and Secrets of a volume, each with the keys that it lists. One that lists none gives all."""
+    for part in volume["projected"].get("sources", []) if "projected" in volume else [volume]:
+        for kind in ("configMap", "secret"):
+            if source := part.get(kind):
+                yield f"{kind.lower()}/{source.get('secretName') or source['name']}", source.get("items", [])
+
+
+def _origin(spec: Object, mount: Object, volume: Object) -> str:
+    if mount.get("subPathExpr"):
+        return "is mounted by subPathExpr, which may give each pod another file"
+    for container in spec.get("initContainers", []):
+        if any(one["name"] == mount["name"] for one in container.get("volumeMounts", [])):
+            return f"is in the volume {mount['name']}, which the init container {container['name']} writes"
+    kind = next((field for field in volume if field != "name"), "persistentVolumeClaim")
+    return f"is in the volume {mount['name']} ({kind}), which is neither a ConfigMap nor a Secret"

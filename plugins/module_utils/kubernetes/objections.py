@@ -1,0 +1,137 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What speaks against stopping and starting a workload."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from ..refusal import Refusal
+from .kubectl import Object, name_of
+from .online import revisions_of
+from .workload import Workload
+
+_NEIGHBOURS = {
+    "deployments": "apps", "statefulsets": "apps", "daemonsets": "apps", "jobs": "batch", "cronjobs": "batch",
+    "horizontalpodautoscalers": "autoscaling",
+}  # fmt: skip
+"""The resources, with their groups, that may have the workload's configuration or scale it."""
+
+
+class _Tool(NamedTuple):
+    """A tool that undoes changes. Its ``marks`` are labels, annotations, field managers or kinds of owners."""
+
+    title: str
+    marks: tuple[str, ...]
+    pause: str
+
+
+_TOOLS = {
+    "argocd": _Tool(
+        "Argo CD",
+        ("argocd.argoproj.io/tracking-id", "argocd.argoproj.io/instance", "argocd-controller",
+         "argocd-application-controller"),
+        "Turn off the automated sync of its Application",
+    ),
+    "flux": _Tool(
+        "Flux",
+        ("kustomize.toolkit.fluxcd.io/name", "helm.toolkit.fluxcd.io/name"),
+        "Suspend its Kustomization or HelmRelease",
+    ),
+    "keda": _Tool(
+        "KEDA",
+        ("scaledobject.keda.sh/name", "ScaledObject"),
+        "Give its ScaledObject the annotation autoscaling.keda.sh/paused=true",
+    ),
+}  # fmt: skip
+
+
+def objections(workload: Workload) -> list[Refusal]:
+    """Without the rights, the workload's neighbours cannot be read."""
+    own = [workload.found, *(workload.objects[source] for source in dict.fromkeys(key.source for key in workload.keys))]
+    found = [*_of_own(workload, own), *_missing_rights(workload)]
+    if any(one.code == "workload-denied" for one in found):
+        return found
+    neighbours = workload.kubectl.find(",".join(f"{resource}.{group}" for resource, group in _NEIGHBOURS.items()))
+    target = {"kind": workload.found["kind"], "name": workload.found["metadata"]["name"]}
+    scalers = [one for one in neighbours if target.items() <= one["spec"].get("scaleTargetRef", {}).items()]
+    return [*found, *_unpaused(workload, [*own, *scalers]), *_sharing(workload, neighbours)]
+
+
+def rollout_of(workload: Workload) -> str | None:
+    """What shows that a rollout is under way."""
+    if going := [pod.name for pod in workload.live_pods if pod.is_deleted]:
+        return f"{', '.join(going)} is being deleted"
+    if not workload.is_observed:
+        return "its controller has not seen its last change"
+    status = workload.found["status"]
+    updated, there = status.get("updatedReplicas", 0), status.get("replicas", 0)
+    return f"{updated} of its {there} pods have its latest template" if updated < there else None
+
+
+def _of_own(workload: Workload, own: Sequence[Object]) -> Iterator[Refusal]:
+    spec = workload.found["spec"]
+    for one in own:
+        for owner in one["metadata"].get("ownerReferences", []):
+            found = f"{name_of(one)} belongs to {owner['kind']} {owner['name']}, whose operator would undo the hold."
+            yield Refusal("workload-managed", found)
+        if one.get("immutable"):
+            do = "Deploy the workload with one that is not, and plan again."
+            yield Refusal("config-not-writable", f"{name_of(one)} is immutable.", do)
+    if spec.get("paused") or spec.get("updateStrategy", {}).get("rollingUpdate", {}).get("partition"):
+        found = f"The rollout of {workload.name} is paused, or has a partition: new pods would not get the gate."
+        yield Refusal("workload-rollout", found, "Resume it, or set the partition to 0, and let it end.")
+    if spec.get("persistentVolumeClaimRetentionPolicy", {}).get("whenScaled") == "Delete":
+        found = f"The cluster would delete the volumes of {workload.name} when it is scaled to 0."
+        yield Refusal("workload-unsupported", found, "Set whenScaled to Retain for the time of the run.")
+    if workload.settings.has_checker:
+        found = "atlasdb_validate_command cannot be run in a pod."
+        yield Refusal("workload-unsupported", found, "Unset it for this service.")
+
+
+def _missing_rights(workload: Workload) -> Iterator[Refusal]:
+    """The rights that reading the workload has not shown."""
+    changed = dict.fromkeys([workload.name, *(key.source for key in workload.keys), workload.notes_name])
+    wanted = [("patch", f"{kind}s", name) for kind, _slash, name in (one.partition("/") for one in changed)]
+    wanted += [] if workload.notes_name in workload.objects else [("create", "secrets", "")]
+    wanted += [(verb, "pods", "") for verb in ("get", "patch", "delete")] + [("get", "pods/log", "")]
+    wanted += [("list", resource, "") for resource in (*_NEIGHBOURS, "events", revisions_of(workload))]
+    wanted += [("delete", revisions_of(workload), "")]
+    groups, namespace = {**_NEIGHBOURS, revisions_of(workload): "apps"}, workload.found["metadata"]["namespace"]
+    requests = [
+        {"namespace": namespace, "verb": verb, "group": groups.get(resource, ""), "name": name}
+        | dict(zip(("resource", "subresource"), resource.split("/")))
+        for verb, resource, name in wanted
+    ]
+    missing = [" ".join(right).strip() for right, may in zip(wanted, workload.kubectl.may(requests)) if not may]
+    if missing:
+        yield Refusal("workload-denied", f"In the namespace {namespace}, the login may not: {'; '.join(missing)}.")
+
+
+def _unpaused(workload: Workload, objects: Sequence[Object]) -> Iterator[Refusal]:
+    for name, tool in _TOOLS.items():
+        marked = [name_of(one) for one in objects if _marks(one["metadata"]).intersection(tool.marks)]
+        if marked and name not in workload.settings.paused:
+            found = f"{tool.title} manages {', '.join(marked)}, and would undo what the run does."
+            yield Refusal("workload-managed", found, f"{tool.pause}. Then add {name} to atlasdb_kubernetes_paused.")
+
+
+def _marks(metadata: Object) -> set[str]:
+    managers = (one.get("manager") for one in metadata.get("managedFields", []))
+    owners = (one["kind"] for one in metadata.get("ownerReferences", []))
+    return {*metadata.get("labels", {}), *metadata.get("annotations", {}), *managers, *owners}
+
+
+def _sharing(workload: Workload, neighbours: Sequence[Object]) -> Iterator[Refusal]:
+    specs = {pod.name: pod.spec for pod in workload.other_pods if pod.may_run}
+    for one in neighbours:
+        template = one["spec"].get("jobTemplate", one)["spec"].get("template")
+        reached = {each["type"] for each in one.get("status", {}).get("conditions", []) if each["status"] == "True"}
+        if template and name_of(one) != workload.name and not reached & {"Complete", "Failed"}:
+            specs[name_of(one)] = template["spec"]
+    for key in workload.keys:
+        if names := sorted(name for name, spec in specs.items() if workload.shares_with(spec) == key):
+            yield Refusal("config-shared", f"{key} is also mounted by {', '.join(names)}.")

@@ -1,0 +1,25 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The change that a run has made to a workload's configuration, as a patch for its chart or repository."""
+
+from __future__ import annotations
+
+import difflib
+
+from ..client_config.redaction import mask
+from ..masking import MASK
+from .workload import Workload
+
+
+def patch_of(workload: Workload) -> str:
+    """Empty if the files are the deployed ones. It has only the changed lines, since the others may be a Secret's."""
+    switch, lines = workload.notes.switch, []
+    for key, deployed, new in zip(workload.keys, switch.deployed, switch.new) if switch else ():
+        if deployed and new and deployed != new:
+            before, after = (mask(workload.text_of(one).decode()).splitlines(keepends=True) for one in (deployed, new))
+            lines += [f"# {key}\n", *difflib.unified_diff(before, after, f"a/{key.key}", f"b/{key.key}", n=0)]
+    if any(MASK in line for line in lines):
+        lines.insert(0, f"# Write the real value in the place of each {MASK}\n")
+    return "".join(line if line.endswith("\n") else f"{line}\n\\ No newline at end of file\n" for line in lines)

@@ -1,0 +1,259 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A Deployment or a StatefulSet with its configuration, pods and notes: as it was last read, and the writes to it.
+
+Each write is made only if its object is still as it was read. The notes are read after the objects, and a run that
+holds the workload changes both. So a run that has lost its lock either sees that, or its write fails.
+"""
+
+from __future__ import annotations
+
+import posixpath
+import re
+import time
+from collections.abc import Mapping, Sequence
+from typing import Any, NamedTuple
+
+from ..node.files.disk import sha256
+from ..node.files.epoch import Run, is_new_run
+from ..node.files.names import is_hold
+from ..refusal import Refusal
+from .kubectl import Kubectl, Object
+from .mounts import Key, container_with, keys_at, mounts
+from .notes import Files, Hold, Notes
+from .pods import HELD, Pod, is_gated
+
+HELD_BY = "atlasdb.timelock/held-by"
+_UNIT = re.compile(r"(deployment|statefulset)/[a-z0-9][a-z0-9.-]*")
+_CORRECT_IT = "Correct atlasdb_service_unit, atlasdb_kubernetes_namespace or atlasdb_kubernetes_context."
+_FIRST_POLL_SECONDS, _LAST_POLL_SECONDS, _POLL_SHARE = 0.2, 2.0, 0.05
+
+
+class Settings(NamedTuple):
+    """What the inventory and the run say of a workload."""
+
+    service: str
+    unit: str
+    path: str
+    runtime_path: str | None
+    stop_timeout: int
+    start_timeout: int
+    context: str
+    namespace: str
+    container: str
+    paused: Sequence[str]
+    has_checker: bool
+    fenced: bool
+    """Whether the run shuts the old login out before it reads the bound."""
+    accept_unproven: str
+    reports: str
+    """The folder of the run's report."""
+    host: str
+    """Its name in the inventory."""
+
+
+class Workload:
+    """``read`` comes first. With a ``run``, it refuses once another run has taken over."""
+
+    found: Object
+    container: Object
+    install: Key
+    runtime: Key | None
+    notes: Notes
+
+    def __init__(self, settings: Settings, run: Run | None, check_mode: bool) -> None:
+        self.settings, self.name = settings, settings.unit.lower()
+        if not _UNIT.fullmatch(self.name):
+            found = f"atlasdb_service_unit is {settings.unit}, and neither deployment/NAME nor statefulset/NAME."
+            raise Refusal("workload-unsupported", found, "Correct it. No other kind of workload can be moved.")
+        self.kubectl = Kubectl(settings.context, settings.namespace, check_mode)
+        self.notes_name = f"secret/atlasdb-timelock-{self.name.replace('/', '-')}"
+        self.began = self.read_at = time.monotonic()
+        self.changed = False
+        self.objects: dict[str, Object] = {}
+        self.pods: list[Pod] = []
+        self.other_pods: list[Pod] = []
+        self.ended: set[str] = set()
+        """The UIDs of the pods that were seen to have ended."""
+        self._run = run
+        self._sources: list[str] = []
+
+    def read(self) -> None:
+        self.read_at = time.monotonic()
+        self._read_objects()
+        notes = Notes.of(self.objects.get(self.notes_name))
+        # The write of the new file ends the hold. Until the notes say so too, an old file that comes back is held.
+        is_over = notes.switch and notes.switch.hold == notes.hold and notes.switch.is_in_place(self.files)
+        self.notes = notes._replace(hold=None, staged=None) if is_over else notes
+        if self._run:
+            is_new_run(notes.epoch, self._run, self.name)
+        pods = [Pod(one) for one in self.kubectl.find("pods")]
+        self.pods = [pod for pod in pods if pod.belongs_to(self.found)]
+        self.other_pods = [pod for pod in pods if not pod.belongs_to(self.found)]
+        self.ended |= {pod.uid for pod in pods if not pod.may_run and (pod.is_deleted or not is_gated(pod.spec))}
+
+    def read_later(self) -> None:
+        """Each call of kubectl has a cost, so the pause grows with the time waited so far."""
+        time.sleep(min(max((time.monotonic() - self.began) * _POLL_SHARE, _FIRST_POLL_SECONDS), _LAST_POLL_SECONDS))
+        self.read()
+
+    def _read_objects(self) -> None:
+        self.objects = self.kubectl.get([self.name, *self._sources, self.notes_name])
+        if self.name not in self.objects:
+            where = f"the namespace {self.settings.namespace}" if self.settings.namespace else "kubectl's namespace"
+            raise Refusal("probe-blind", f"There is no {self.name} in {where}.", _CORRECT_IT)
+        self.found = self.objects[self.name]
+        paths = [posixpath.normpath(path) for path in (self.settings.path, self.settings.runtime_path) if path]
+        self.container = container_with(self.spec, paths[0], self.settings.container)
+        possible = {path: keys_at(self.spec, self.container, path) for path in paths}
+        sources = sorted({key.source for keys in possible.values() for key in keys})
+        if sources != self._sources:
+            self._sources = sources
+            return self._read_objects()
+        self.install, *others = (self._existing(path, keys) for path, keys in possible.items())
+        self.runtime = others[0] if others else None
+        return None
+
+    def _existing(self, path: str, keys: Sequence[Key]) -> Key:
+        for key in reversed(keys):
+            if key.content(self.objects.get(key.source, {})) is not None:
+                return key
+        found = f"{self.name} has no file {path}: there is no {' and no '.join(map(str, keys)) or 'such item'}."
+        raise Refusal("config-missing", found, "Correct atlasdb_config_path or atlasdb_runtime_config_path.")
+
+    @property
+    def spec(self) -> Object:
+        """That of the pod template."""
+        return dict(self.found["spec"]["template"]["spec"])
+
+    @property
+    def replicas(self) -> int:
+        return int(self.found["spec"]["replicas"])
+
+    @property
+    def replicas_before(self) -> int:
+        """The replicas that it has, or had before a run stopped it."""
+        return self._stopped_by.replicas if self._stopped_by else self.replicas
+
+    @property
+    def was_seen(self) -> bool:
+        """Whether it has pods, or had some when a run stopped it. Nobody has seen the end of any other."""
+        return bool(self.live_pods or (self._stopped_by and self._stopped_by.seen))
+
+    @property
+    def _stopped_by(self) -> Hold | None:
+        """The gate outlasts the hold, until the start."""
+        return self.notes.hold or (self.notes.switch.hold if self.notes.switch and self.is_gated else None)
+
+    @property
+    def is_gated(self) -> bool:
+        return is_gated(self.spec)
+
+    @property
+    def is_observed(self) -> bool:
+        """Whether its controller has acted on its last change."""
+        return bool(self.found.get("status", {}).get("observedGeneration", 0) >= self.found["metadata"]["generation"])
+
+    @property
+    def live_pods(self) -> list[Pod]:
+        return [pod for pod in self.pods if pod.may_run]
+
+    @property
+    def ready_pods(self) -> list[Pod]:
+        return [pod for pod in self.live_pods if pod.is_ready]
+
+    @property
+    def unproved(self) -> dict[str, str]:
+        """The awaited pods that are still not seen to have ended."""
+        return {uid: name for uid, name in self.notes.awaited.items() if uid not in self.ended}
+
+    @property
+    def readiness(self) -> str:
+        return f"{self.name} has {len(self.ready_pods)} of {self.replicas} replicas ready"
+
+    @property
+    def serves(self) -> bool:
+        return 0 < self.replicas <= len(self.ready_pods)
+
+    @property
+    def keys(self) -> list[Key]:
+        return [self.install, *([self.runtime] if self.runtime else [])]
+
+    def shares_with(self, spec: Object) -> Key | None:
+        """The part of the configuration that a pod with this ``spec`` has too."""
+        return next((key for key in self.keys if mounts(spec, key)), None)
+
+    def content(self, key: Key) -> bytes:
+        return key.content(self.objects[key.source]) or b""
+
+    @property
+    def files(self) -> Files:
+        """What is in the keys now."""
+        return Files(sha256(self.content(self.install)), self.runtime and sha256(self.content(self.runtime)))
+
+    @property
+    def own_files(self) -> Files:
+        """The files from before the hold, or from before a switch that was cut short."""
+        hold, staged, now = self.notes.hold, self.notes.staged, self.files
+        is_switched = hold and staged and now.runtime == staged.new.runtime
+        return Files(hold.sha256 if hold else now.install, staged.source.runtime if staged and is_switched else now[1])
+
+    @property
+    def has_known_file(self) -> bool:
+        """Whether nothing is lost if the install configuration is overwritten."""
+        return is_hold(self.content(self.install)) or self.files.install in self.notes.needed()
+
+    def text_of(self, wanted: str) -> bytes:
+        """The kept or current file with this SHA-256."""
+        return {**{sha256(self.content(key)): self.content(key) for key in self.keys}, **self.notes.kept}[wanted]
+
+    def note(self, **changes: Any) -> None:
+        """Change the notes, and keep the files that they name. The Secret has no owner, so nothing collects it."""
+        notes = self.notes._replace(**changes)
+        notes = notes._replace(kept={one: notes.kept.get(one) or self.text_of(one) for one in notes.needed()})
+        secret, data = self.objects.get(self.notes_name), notes.data()
+        if secret is None:
+            metadata = {"name": self.notes_name.partition("/")[2]}
+            secret = self.kubectl.create({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": data})
+        elif secret["data"] != data:
+            secret = self.kubectl.patch(secret, {"data": {**dict.fromkeys(secret["data"]), **data}})
+        self.objects[self.notes_name], self.notes = secret, notes
+
+    def write(self, key: Key, content: bytes) -> None:
+        if self.content(key) != content:
+            source = self.objects[key.source]
+            self.objects[key.source] = self.kubectl.patch(source, key.patch(source, content))
+            self.changed = True
+
+    def scale(self, replicas: int, gated: bool, held_by: str | None) -> bool:
+        """Set replicas, gate and annotation in one write. Return whether that was needed."""
+        now = self.replicas, self.is_gated, self.found["metadata"].get("annotations", {}).get(HELD_BY)
+        if now == (replicas, gated, held_by):
+            return False
+        gate = {"name": HELD, **({} if gated else {"$patch": "delete"})}
+        template = {"template": {"spec": {"schedulingGates": [gate]}}} if gated != self.is_gated else {}
+        patch = {"metadata": {"annotations": {HELD_BY: held_by}}, "spec": {"replicas": replicas, **template}}
+        self.found, self.changed = self.kubectl.patch(self.found, patch), True
+        return True
+
+    def add_finalizers(self) -> None:
+        """No pod that is being deleted takes one."""
+        bare = [pod for pod in self.live_pods if not (pod.has_finalizer or pod.is_deleted)]
+        self._patch_pods(bare, {"finalizers": [HELD]})
+
+    def remove_finalizers(self) -> None:
+        self._patch_pods(
+            [pod for pod in self.pods if pod.has_finalizer], {"$deleteFromPrimitiveList/finalizers": [HELD]}
+        )
+
+    def _patch_pods(self, pods: Sequence[Pod], metadata: Mapping[str, Any]) -> None:
+        if pods:
+            self.kubectl.patch_each([pod.name for pod in pods], {"metadata": metadata})
+
+    def delete(self, pods: Sequence[Pod]) -> None:
+        """Until its controller has seen the last change, it would replace them by their like."""
+        if self.is_observed and (names := [pod.name for pod in pods if not pod.is_deleted]):
+            self.kubectl.delete(names)
+            self.changed = True

@@ -1,0 +1,166 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The work of the four node modules for a workload of Kubernetes. It is done on the controller."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import time
+from collections.abc import Callable, Mapping
+from importlib import import_module
+from pathlib import Path
+from typing import Any
+
+from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
+
+from ..kubernetes import offline, online, switching
+from ..kubernetes.info import look
+from ..kubernetes.kubectl import Unsettled, WouldChange
+from ..kubernetes.notes import Files
+from ..kubernetes.patch import patch_of
+from ..kubernetes.workload import Settings, Workload
+from ..node.files.epoch import Run
+from ..node.files.switching import PUT_BACK
+from ..node.module_base import run_of
+from ..node.online import require_handover
+from ..refusal import Refusal
+from ..run.journal import patch_file
+from ..run.operation import Result
+
+_TEXT, _SWITCH = {"type": "str", "default": ""}, {"type": "bool", "default": False}
+_SERVICE = {
+    "unit": _TEXT, "context": _TEXT, "namespace": _TEXT, "container": _TEXT, "accept_unproven": _TEXT,
+    "host": _TEXT, "has_checker": _SWITCH, "fenced": _SWITCH,
+    "stop_timeout": {"type": "int", "default": 120},
+    "start_timeout": {"type": "int", "default": 300},
+    "paused": {"type": "list", "elements": "str", "default": []},
+    "reports": {"type": "path", "default": ""},
+}  # fmt: skip
+"""What counts for a workload of the option ``service``."""
+_ATTEMPTS = 30
+_AWAY_SECONDS = 2.0
+
+Parameters = Mapping[str, Any]
+
+
+def on_kubernetes(module: str, arguments: Parameters, check_mode: bool) -> Result:
+    """The result of the node's ``module``."""
+    service = {key: value for key, value in arguments["service"].items() if key in _SERVICE and value is not None}
+    options = {
+        **import_module(f"{__package__}.{module}").ARGUMENT_SPEC,
+        "service": {"type": "dict", "options": _SERVICE},
+    }
+    validated = ArgumentSpecValidator(options).validate({**arguments, "service": service})
+    if validated.error_messages:
+        return {"failed": True, "msg": " ".join(validated.error_messages)}
+    parameters, result = validated.validated_parameters, {"changed": False}
+    if not parameters.get("wait", True):
+        return result
+    try:
+        _work(module, parameters, check_mode, result)
+    except WouldChange:
+        result["changed"] = True
+    except Refusal as refusal:
+        return {**refusal.result(), **result, **({"fate_unknown": True} if isinstance(refusal, Unsettled) else {})}
+    return result
+
+
+def _work(module: str, parameters: Parameters, check_mode: bool, result: Result) -> None:
+    paths = {key: parameters[key] for key in ("path", "runtime_path")}
+    settings = Settings(service=parameters["service_name"], **paths, **parameters["service"])
+    run = None if module == "node_info" else run_of(dict(parameters))
+    workload = Workload(settings, run, check_mode)
+
+    def attempt() -> None:
+        workload.read()
+        if run is None:
+            result.update(look(workload, bool(parameters["timelock"])))
+            return
+        if not check_mode:
+            workload.note(epoch={"service": run.service, "epoch": run.epoch, "run_id": run.run_id})
+        _EFFECTS[module](workload, run, parameters, result)
+
+    try:
+        _until_settled(attempt, workload, parameters.get("lock_timeout", 0))
+    finally:
+        result.update(changed=workload.changed, elapsed_at_proof=workload.read_at - workload.began)
+
+
+def _until_settled(attempt: Callable[[], None], workload: Workload, patience: float) -> None:
+    """Each attempt reads first, so it may be repeated. A cluster that is away is waited for ``patience`` seconds."""
+    conflicts = 0
+    while True:
+        try:
+            return attempt()
+        except Unsettled as refusal:
+            is_away = refusal.code == "node-unreachable"
+            conflicts += not is_away
+            patience -= time.monotonic() - workload.read_at + _AWAY_SECONDS if is_away else 0
+            if conflicts > _ATTEMPTS or patience < 0:
+                raise
+            time.sleep(_AWAY_SECONDS if is_away else 0)
+
+
+def _stage(workload: Workload, _run: Run, parameters: Parameters, _result: Result) -> None:
+    runtime = parameters["runtime_content_b64"]
+    switching.stage(
+        workload, base64.b64decode(parameters["content_b64"]), runtime and base64.b64decode(runtime),
+        Files(parameters["source_sha256"], parameters["runtime_source_sha256"]), parameters["embedded"],
+        parameters["from_timelock"],
+    )  # fmt: skip
+
+
+def _offline(workload: Workload, run: Run, parameters: Parameters, result: Result) -> None:
+    state, planned = parameters["state"], {one["start"]: one["pid"] for one in parameters["planned"]}
+    if state == "held":
+        offline.hold(workload, run, planned)
+        return
+    if state == "offline":
+        offline.stop(workload, run, planned)
+    elif state == "tried":
+        offline.try_hold(workload, run)
+    result.update(proofs=offline.prove(workload), held=True, seen={"pids": parameters["planned"]})
+
+
+def _online(workload: Workload, run: Run, parameters: Parameters, result: Result) -> None:
+    forward = parameters["state"] == "timelock"
+    if forward:
+        require_handover(parameters["handover"], run)
+        switching.switch_in(workload, run, parameters["looked_at"] and Files(**parameters["looked_at"]))
+    else:
+        switching.put_back(workload, run, parameters["state"] == "kept")
+    result.update(proof=None, proofs=[], started=result.get("started", False))
+    if forward and not parameters["start"]:
+        result["proofs"] = [switching.prove_configured(workload)]
+    elif parameters["start"] and (forward or switching.last_switch(workload) == PUT_BACK):
+        result["started"] |= online.release(workload, at_least=int(forward))
+        _await_service(workload, run, result)
+    else:
+        workload.remove_finalizers()
+
+
+def _await_service(workload: Workload, run: Run, result: Result) -> None:
+    try:
+        proof = online.await_service(workload, run) if workload.replicas else None
+    finally:
+        result["serves_in_part"] = bool(workload.ready_pods)
+    result.update(proof=proof, proofs=[proof] if proof else [])
+    online.tidy(workload)
+    _leave_patch(workload, run)
+
+
+def _leave_patch(workload: Workload, run: Run) -> None:
+    """A folder that cannot be written fails no start: the plan has warned of it, and the report says so."""
+    if workload.settings.reports:
+        path = Path(patch_file(workload.settings.reports, run.run_id, workload.settings.host))
+        with contextlib.suppress(OSError):
+            path.unlink(missing_ok=True)
+            if text := patch_of(workload):
+                path.touch(0o600)
+                path.write_bytes(text.encode())
+
+
+_EFFECTS = {"node_stage": _stage, "node_offline": _offline, "node_online": _online}

@@ -1,0 +1,78 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Checks of the nodes that are workloads of Kubernetes. What needs no other facts is among a node's objections."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from ...refusal import Refusal
+from ..facts import MIGRATE, MOVES, NEW_LIST, RENAME, REVERSE, ROLLING, TIMELOCK, Course, Node, Service
+from .client_migration import AUTOMATED
+
+_UNSUPPORTED = "workload-unsupported"
+_LOOPBACK = re.compile(r"localhost|::1|127(\.[0-9]+){3}")
+_FENCE = "Put up a fence (atlasdb_kvs_new_login)"
+
+
+def check_workloads(service: Service, course: Course) -> list[Refusal | str]:
+    """Refusals for what cannot be done, or not be proved, on Kubernetes."""
+    nodes = [node for node in service.read if node.workload] if course.todo in MOVES else []
+    checks = (_procedure, _rollout, _proxy, _lost_pods, _leader_block)
+    return [finding for node in nodes for check in checks for finding in check(service, node)]
+
+
+def _procedure(service: Service, node: Node) -> Iterator[Refusal]:
+    request = service.request
+    missing = (
+        (node.config["shared"]["store"] != "relational", "A service on Cassandra", "Move it by hand: see the runbook."),
+        (request.rehearsal == ROLLING, "A rolling rehearsal", "Rehearse it without timelock_rehearse_rolling."),
+        (request.direction == NEW_LIST, "A new server list", "Change the list in its chart, and deploy that."),
+        (request.direction == RENAME, "A rename", "Leave the service in its namespace."),
+        (
+            request.direction == MIGRATE and request.migration == AUTOMATED,
+            "The client's own migration",
+            "Set timelock_migration to manual.",
+        ),
+    )
+    for applies, what, do in missing:
+        if applies:
+            yield Refusal(_UNSUPPORTED, f"{node.name}: {what} is not supported on Kubernetes.", do)
+
+
+def _rollout(service: Service, node: Node) -> Iterator[Refusal]:
+    """The start by a run, and an old file that has come back, leave rollouts that only a run can end."""
+    if node.workload["rollout"] and not (service.record.unfinished or node.was_switched_back):
+        found = f"{node.name}: a rollout of {node.workload['name']} is under way: {node.workload['rollout']}."
+        yield Refusal("workload-rollout", found)
+
+
+def _proxy(service: Service, node: Node) -> Iterator[Refusal]:
+    """A proxy in each pod need not keep a session for a client that the run has missed."""
+    hosts = (node.config.get("way") or {}).get("hosts", [])
+    local = [f"a proxy at {host}" for host in hosts if host and _LOOPBACK.fullmatch(host)]
+    has_fence = (service.store.get("fence") or {}).get("new")
+    if (proxies := [*node.workload["proxies"], *local]) and service.state is not None and not has_fence:
+        found = f"{node.name}: its pods reach the store through {proxies[0]}. A service mesh needs a fence."
+        yield Refusal(_UNSUPPORTED, found, f"{_FENCE}.")
+
+
+def _lost_pods(service: Service, node: Node) -> Iterator[Refusal | str]:
+    """A rollback lets the old login in again, so no fence helps there."""
+    is_fenced = service.request.direction == MIGRATE and (service.store.get("fence") or {}).get("new")
+    if node.workload["lost"] and not is_fenced:
+        found = f"{node.name}: {', '.join(node.workload['lost'])} has left the API, and no run has seen it end."
+        vouch = "see that its processes are gone, and say so in timelock_accept_unproven."
+        do = f"{_FENCE}. Or {vouch}" if service.request.direction == MIGRATE else f"On its machine, {vouch}"
+        yield service.request.unless_accepted(Refusal("proof-missing", found, do))
+
+
+def _leader_block(service: Service, node: Node) -> Iterator[Refusal]:
+    """A workload may have grown on TimeLock."""
+    goes_back = service.request.direction == REVERSE and node.own_mode == TIMELOCK
+    if goes_back and node.replicas > 1 and node.config.get("leaders_back", 0) is None:
+        found = f"{node.name} has {node.replicas} replicas, and its embedded configuration has no leader block."
+        yield Refusal("reverse-multi-node", found, "Scale it to 1, and keep any autoscaler from raising that.")

@@ -1,0 +1,58 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Which sessions at PostgreSQL are those of a workload of Kubernetes, whose sockets nobody can list.
+
+A session that is taken for a pod's, and is not, outlasts the pods. The check after the stop then finds it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import Any
+
+from ...addresses import joined, spelled
+from ...route import current_route
+from ...stores.clients.messages import named_like_nodes
+from ...stores.clients.poolers import is_loopback
+from ..facts import Node
+
+Facts = Mapping[str, Any]
+_UNKNOWN_END = "0.0.0.0:0"
+
+
+def sockets_of_pods(store: Facts, nodes: Sequence[Node]) -> dict[str, list[Facts]]:
+    """For each workload its connections to the ``store``; none unless that shows every pod."""
+    return {
+        node.name: [{"local": joined(one["address"], one["port"]), "remote": _UNKNOWN_END} for one in _of(node, store)]
+        for node in nodes
+        if node.workload
+    }
+
+
+def with_sockets(node: Node, store: Facts) -> Node:
+    """The ``node`` with the connections that the plan has found for it at its ``store``."""
+    found = store.get("pod_sockets", {}).get(node.name)
+    return replace(node, process=replace(node.process, sockets=tuple(found))) if found else node
+
+
+def _of(node: Node, store: Facts) -> list[Facts]:
+    """By the pods' addresses. Where those are translated, by name, if no pooler can lie between."""
+    pods = [set(map(spelled, addresses)) for addresses in node.workload["addresses"]]
+    sessions = [one for one in store["sessions"] if one["address"] and one["port"] is not None]
+    shown = {one["address"] for one in sessions}
+    if all(addresses & shown for addresses in pods):
+        return [one for one in sessions if any(one["address"] in addresses for addresses in pods)]
+    named = named_like_nodes(sessions, store["view"]["names"])
+    return named if len(named) >= len(pods) and _goes_straight(node, store) else []
+
+
+def _goes_straight(node: Node, store: Facts) -> bool:
+    """Whether its configuration names addresses at which the collection has met the server itself."""
+    route = node.config.get("way") or {}
+    found = [(current_route().addresses_of(host) if host else []) for host in route.get("hosts", [])]
+    ends = [(address, port) for addresses, port in zip(found, route.get("ports", [])) for address in addresses]
+    is_straight = all(joined(*end) in store["server"]["straight"] and not is_loopback(end[0]) for end in ends)
+    return bool(found) and all(found) and is_straight
