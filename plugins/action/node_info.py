@@ -15,7 +15,7 @@ from ..plugin_utils.actions.reconnecting import Reconnecting
 class ActionModule(Reconnecting, RunsModule):
     """See the module's documentation."""
 
-    def run(self, tmp=None, task_vars=None):
+    def run(self, tmp: str | None = None, task_vars: dict | None = None) -> dict:
         if is_workload(self._task.args):
-            return result_of(self, "node_info", self._task.args, task_vars)
+            return result_of(self, "node_info", self._task.args, task_vars or {})
         return super().run(tmp, task_vars)

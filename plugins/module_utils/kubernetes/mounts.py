@@ -61,11 +61,11 @@ def keys_at(spec: Object, container: Object, path: str) -> list[Key]:
     if mount is None:
         found = f"No volume of the container {container['name']} has {path}: the file is in the image, or nowhere."
         raise Refusal("config-not-writable", found, f"If the path is wrong, correct it in the inventory. {_MOUNT_IT}")
-    volume = next((one for one in spec.get("volumes", []) if one["name"] == mount["name"]), {})
+    volume: Object = next((one for one in spec.get("volumes", []) if one["name"] == mount["name"]), {})
     if mount.get("subPathExpr") or not volume.keys() & {"configMap", "secret", "projected"}:
         raise Refusal("config-not-writable", f"{path} {_origin(spec, mount, volume)}.", _MOUNT_IT)
     inside = posixpath.normpath(posixpath.join(mount.get("subPath", ""), posixpath.relpath(path, mount["mountPath"])))
-    keys = []
+    keys: list[Key] = []
     for source, items in _sources(volume):
         listed = [item["key"] for item in items if posixpath.normpath(item["path"]) == inside]
         keys += [Key(source, key) for key in (listed if items else [inside])]

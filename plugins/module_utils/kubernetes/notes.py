@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import base64
 import json
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
 from ..node.files.disk import sha256
@@ -76,6 +76,8 @@ class Notes(NamedTuple):
     staged: Staged | None = None
     switch: Switch | None = None
     awaited: Mapping[str, str] = {}
+    given_up: Sequence[str] = ()
+    """Those of them for which a stop has waited in vain."""
     kept: Mapping[str, bytes] = {}
     """Files by their SHA-256."""
 

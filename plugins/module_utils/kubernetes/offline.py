@@ -84,14 +84,16 @@ def stop(workload: Workload, run: Run, planned: Mapping[str, str]) -> None:
         hold(workload, run, planned)
         was_scaled = workload.scale(0, gated=True, held_by=held_by(run))
         if not was_scaled:
-            if (workload.is_observed and not workload.live_pods) or time.monotonic() > deadline:
+            given_up = workload.notes.given_up if _may_go_on(workload) else ()
+            is_down = all(pod.uid in given_up and pod.is_deleted for pod in workload.live_pods)
+            if (workload.is_observed and is_down) or time.monotonic() > deadline:
                 break
             # A StatefulSet would end one pod after the other, and none while another is not ready.
             workload.delete(workload.live_pods)
         elif time.monotonic() > deadline + workload.settings.stop_timeout:
             raise Refusal("hold-impossible", f"Something scales {workload.name} up again and again.", "Pause that.")
         workload.read_later()
-    workload.note(awaited=workload.unproved)
+    workload.note(awaited=workload.unproved, given_up=sorted(workload.unproved))
     require_ended(workload)
     workload.remove_finalizers()
 

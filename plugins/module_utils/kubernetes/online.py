@@ -58,7 +58,8 @@ def tidy(workload: Workload) -> None:
     """``rollout undo`` must find no revision with the gate, and a deployment no other owner of the replicas."""
     switch, metadata = workload.notes.switch, workload.found["metadata"]
     if switch and not switch.served:
-        workload.note(switch=switch._replace(served=True))
+        awaited = {} if workload.settings.accept_unproven else workload.unproved
+        workload.note(switch=switch._replace(served=True), awaited=awaited)
     labels = ",".join(
         f"{key}={value}" for key, value in workload.found["spec"]["selector"].get("matchLabels", {}).items()
     )

@@ -21,6 +21,7 @@ UNITS = "tests/unit/plugins/module_utils"
 PLAN = f"{UNITS}/planning"
 OWNERSHIP = f"{UNITS}/node/processes/test_ownership.py"
 SWITCHING = f"{UNITS}/node/files/test_switching.py"
+WORKLOAD = f"{UNITS}/kubernetes/test_handover.py"
 NEXT = f"{PLAN}/test_next_command.py"
 STORE = "tests/integration/postgres/test_postgres_store.py"
 MODULES = "tests/integration/postgres/test_kvs_modules.py"
@@ -43,6 +44,22 @@ class Guard(NamedTuple):
 
 
 GUARDS = {
+    "a_pod_is_seen_to_end": Guard(
+        "kubernetes/offline.py", "workload.unproved and not _may_go_on(workload)",
+        f"{WORKLOAD}::test_a_pod_that_is_not_seen_to_end_proves_nothing_and_the_others_come_back",
+    ),
+    "no_other_pod_has_the_configuration": Guard(
+        "kubernetes/offline.py", "pod.may_run and workload.shares_with(pod.spec)",
+        f"{WORKLOAD}::test_a_pod_of_nobody_with_the_configuration_is_found_by_the_plan_and_by_the_proof",
+    ),
+    "no_second_pod_starts_beside_a_lost_one": Guard(
+        "kubernetes/switching.py", "held.replicas == 1",
+        f"{WORKLOAD}::test_a_single_replica_gets_no_second_pod_beside_a_lost_one",
+    ),
+    "several_replicas_roll_back_only_to_a_leader_block": Guard(
+        "planning/checks/workloads.py", "node.replicas > 1",
+        f"{PLAN}/checks/test_workloads.py::test_several_replicas_roll_back_only_to_a_leader_block",
+    ),
     "the_invalidation_compares_the_bound": Guard(
         "stores/postgres/store.py", "number != expected_bound",
         f"{STORE}::TestPostgres::test_a_bound_that_is_not_the_expected_one_is_left_alone",

@@ -26,5 +26,5 @@
             else ['The report of this run: ' ~ timelock_report.page] if timelock_report.summary is defined
             else ['The report could not be written: ' ~ timelock_report.msg | default('no reason given')]) }}
   vars:
-    timelock_before_patch: "The next deployment brings the old file back, unless its chart or repository gets this patch: "
+    timelock_before_patch: "The next deployment brings the old file back, unless the chart gets this patch: "
   run_once: true

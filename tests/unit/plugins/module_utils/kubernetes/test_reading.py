@@ -1,0 +1,137 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What follows from a pod's status and from its mounts, and what is told of kubectl's errors."""
+
+from __future__ import annotations
+
+import os
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.kubectl import Kubectl, Unsettled, WouldChange
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.mounts import Key, keys_at, mounts
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.pods import HELD, Pod
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.java import options_in
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+
+
+@pytest.mark.parametrize(
+    ("phase", "state", "reason", "may_run"),
+    [
+        ("Running", "terminated", None, True),
+        ("Pending", None, None, True),
+        ("Failed", "terminated", None, False),
+        ("Failed", "waiting", None, False),
+        ("Failed", "running", "DeletionByPodGC", True),
+        ("Failed", "waiting", "DeletionByPodGC", True),
+        ("Failed", None, "DeletionByPodGC", True),
+        ("Failed", "terminated", "DeletionByPodGC", False),
+    ],
+)
+def test_only_its_kubelet_can_say_that_a_pod_has_ended(phase, state, reason, may_run):
+    status = {"phase": phase, "conditions": [{"reason": reason}], "containerStatuses": [{"state": {state: {}}}]}
+    status = status if state else {**status, "containerStatuses": []}
+    pod = {"metadata": {"deletionTimestamp": "now"}, "spec": {"nodeName": "machine"}, "status": status}
+    assert Pod(pod).may_run is may_run
+
+
+def test_a_pod_without_a_machine_may_run_unless_it_is_gated():
+    assert Pod({"metadata": {}, "spec": {}}).may_run
+    assert not Pod({"metadata": {}, "spec": {"schedulingGates": [{"name": HELD}]}}).may_run
+
+
+def spec_with(volume, **mount):
+    everything = [{"name": "other", "mountPath": "/etc"}, {"name": "config", "mountPath": "/etc/o/", **mount}]
+    volumes = [{"name": "other", "configMap": {"name": "other"}}, {"name": "config", **volume}]
+    return {"containers": [{"name": "orders", "volumeMounts": everything}], "volumes": volumes}
+
+
+def found_in(spec):
+    return keys_at(spec, spec["containers"][0], "/etc/o/install.yml")
+
+
+ITEMS = [{"key": "a", "path": "install.yml"}, {"key": "b", "path": "deep/install.yml"}]
+
+
+@pytest.mark.parametrize(
+    ("volume", "mount", "key"),
+    [
+        ({"configMap": {"name": "o"}}, {}, Key("configmap/o", "install.yml")),
+        ({"secret": {"secretName": "o", "items": ITEMS}}, {}, Key("secret/o", "a")),
+        ({"secret": {"secretName": "o", "items": ITEMS}}, {"subPath": "deep"}, Key("secret/o", "b")),
+        ({"configMap": {"name": "o"}}, {"mountPath": "/etc/o/install.yml", "subPath": "c"}, Key("configmap/o", "c")),
+        (
+            {"projected": {"sources": [{"downwardAPI": {}}, {"secret": {"name": "o"}}]}},
+            {},
+            Key("secret/o", "install.yml"),
+        ),
+    ],
+)
+def test_the_mounts_lead_from_a_path_to_its_key(volume, mount, key):
+    spec = spec_with(volume, **mount)
+    assert found_in(spec) == [key] and mounts(spec, key)
+
+
+def test_a_pod_that_mounts_only_other_keys_does_not_share_the_file():
+    key = Key("configmap/o", "install.yml")
+    assert not mounts(spec_with({"configMap": {"name": "o", "items": ITEMS}}), key)
+    assert not mounts(spec_with({"configMap": {"name": "o"}}, subPath="install"), key)
+
+
+@pytest.mark.parametrize(
+    ("spec", "said"),
+    [
+        (
+            {"containers": [{"name": "orders", "volumeMounts": [{"name": "x", "mountPath": "/etc/o/in"}]}]},
+            "in the image",
+        ),
+        (spec_with({"hostPath": {}}), "neither a ConfigMap nor a Secret"),
+        (spec_with({"configMap": {"name": "o"}}, subPathExpr="$(POD)"), "subPathExpr"),
+        (
+            {
+                **spec_with({"emptyDir": {}}),
+                "initContainers": [{"name": "render", "volumeMounts": [{"name": "config"}]}],
+            },
+            "the init container render writes",
+        ),
+    ],
+)
+def test_a_file_that_no_run_can_write_is_refused_with_its_origin(spec, said):
+    with pytest.raises(Refusal, match=f"config-not-writable.*{said}"):
+        found_in(spec)
+
+
+def test_options_that_override_the_file_are_found_in_a_shells_line():
+    line = "sh -c exec java -Xmx1g '-Ddw.atlasdb.namespace=x' -Ddw.server.port=1 -jar o.jar"
+    assert options_in(line) == ["dw.atlasdb.namespace"]
+
+
+SECRET = {"kind": "Secret", "metadata": {"name": "o", "resourceVersion": "7"}}
+
+
+@pytest.mark.parametrize(
+    ("printed", "code", "is_repeated"),
+    [
+        ("The request is invalid: ", "workload-denied", False),
+        ("Error from server (Forbidden): ", "workload-denied", False),
+        ("Error from server (Conflict): ", "config-changed", True),
+        ("Unable to connect to the server: invalid certificate ", "node-unreachable", True),
+    ],
+)
+def test_an_error_that_quotes_a_secret_is_told_without_it(tmp_path, monkeypatch, printed, code, is_repeated):
+    (tmp_path / "kubectl").write_text(f'#!/bin/sh\necho "$@" > {tmp_path}/line\necho "{printed}hunter22" >&2\nexit 1\n')
+    (tmp_path / "kubectl").chmod(0o700)
+    monkeypatch.setenv("PATH", f"{tmp_path}{os.pathsep}{os.defpath}")
+    with pytest.raises(Refusal) as raised:
+        Kubectl("", "shop", check_mode=False).patch(SECRET, {"data": {"install.yml": "hunter22"}})
+    assert (raised.value.code, isinstance(raised.value, Unsettled)) == (code, is_repeated)
+    assert "hunter22" not in f"{raised.value} {(tmp_path / 'line').read_text()}"
+
+
+def test_check_mode_writes_nothing_and_a_missing_kubectl_is_named(tmp_path, monkeypatch):
+    monkeypatch.setenv("PATH", str(tmp_path))
+    with pytest.raises(WouldChange):
+        Kubectl("", "", check_mode=True).patch(SECRET, {})
+    with pytest.raises(Refusal, match="controller-requirements.*Install kubectl"):
+        Kubectl("", "", check_mode=True).get(["secret/o"])

@@ -1,0 +1,81 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What the plan refuses of a workload of Kubernetes, and which sessions it takes for those of its pods."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.node_facts import shown_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import Node
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.sessions.pods import sockets_of_pods
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
+
+PODS = [["10.0.0.1"], ["10.0.0.2"], ["10.0.0.3"]]
+NAMES = [{"user": "orders", "application": "PostgreSQL JDBC Driver"}]
+
+
+def workload(mode="leader", host="10.0.9.9", config=None, **facts):
+    look = fleets.look(1, mode)
+    look["config"].update(config or {}, way={"hosts": [host], "ports": [5432]})
+    look["probe"]["process"]["sockets"] = []
+    usual = {"name": "deployment/orders", "replicas": 3, "addresses": PODS, "proxies": [], "rollout": None, "lost": []}
+    look["probe"]["workload"] = {**usual, **facts}
+    return fleets.node(1, look=look)
+
+
+def refusals(node, store=None, **settings):
+    store = store or fleets.store()
+    seen = {**store, "view": {"names": NAMES}, "server": {"straight": ["10.0.9.9:5432"]}}
+    stores = {"orders": {**store, "pod_sockets": sockets_of_pods(seen, [Node.of(node)])}}
+    timelock = {**fleets.TIMELOCK, "namespaces": ["orders"] if store["backup"] else []}
+    plan = plan_fleet([node], stores, timelock, fleets.settings(playing=["orders-1"], **settings))
+    return [one["code"] for one in plan["services"]["orders"]["refusals"]]
+
+
+def test_a_leader_block_is_compared_with_the_replicas():
+    three, two = workload(), workload(replicas=2)
+    for node in (three, two):
+        node["look"]["config"]["shared"]["leader_count"] = 3
+    assert (refusals(three), refusals(two)) == ([], ["inventory-node-missing"])
+
+
+@pytest.mark.parametrize(
+    ("node", "code"),
+    [
+        (workload(rollout="1 of its 3 pods have its latest template"), "workload-rollout"),
+        (workload(proxies=["istio-proxy"]), "workload-unsupported"),
+        (workload(host="127.0.0.1"), "workload-unsupported"),
+        ({**workload(), "migration": "automated"}, "workload-unsupported"),
+        (workload(lost=["pod/orders-0"]), "proof-missing"),
+    ],
+)
+def test_what_cannot_be_proved_on_kubernetes_is_refused(node, code):
+    assert refusals(node) == [code]
+
+
+def test_a_rolling_rehearsal_is_refused_by_name():
+    assert "workload-unsupported" in refusals(workload(), rehearsal="rolling")
+
+
+def test_pods_under_other_addresses_count_only_if_no_pooler_can_lie_between():
+    hidden = [["10.1.0.1"], ["10.0.0.2"], ["10.0.0.3"]]
+    assert refusals(workload(addresses=hidden)) == []
+    assert refusals(workload(addresses=hidden, host="10.0.9.8")) == ["probe-blind"]
+    assert refusals(workload(addresses=[*hidden, ["10.1.0.4"]])) == ["probe-blind"]
+
+
+@pytest.mark.parametrize(
+    ("replicas", "leaders", "codes"), [(1, None, []), (3, 3, []), (3, None, ["reverse-multi-node"])]
+)
+def test_several_replicas_roll_back_only_to_a_leader_block(replicas, leaders, codes):
+    node = workload("timelock", config={"leaders_back": leaders}, replicas=replicas)
+    assert refusals(node, fleets.invalidated(), direction="reverse") == codes
+
+
+def test_of_a_secret_only_the_changed_lines_are_shown():
+    diff = "@@ -1,2 +1,2 @@\n licence: abc\n-leader: {}\n+timelock: {}\n"
+    assert shown_of(diff, {}) == diff
+    assert shown_of(diff, {"workload": {"is_secret": True}}) == diff.replace(" licence: abc\n", "")
