@@ -90,6 +90,7 @@ options:
         type: bool
         default: false
 notes:
+  - For a workload of Kubernetes, which the roles describe in O(service), the controller does this module's work.
   - If the module refuses, its result has a C(code), what was C(found), and what to C(do).
   - Needs Linux, and a login that may see the service's processes and write beside its configuration. That is usually
     root.

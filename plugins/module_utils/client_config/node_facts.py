@@ -20,9 +20,12 @@ from .reading import LEADER, TIMELOCK, ClientConfig, read_config
 from .renaming import to_namespace
 from .reversal import Former, to_embedded
 from .server_list import replace_servers
-from .store_settings import Problem
+from .store_settings import NAMESPACE, Problem, given_of, with_placeholders
 from .templated import templated, without_comments
 from .transform import SSL_OPTIONS, TimelockBlock, Transformed, diff, tls_problems, to_timelock
+
+_FROM_ENVIRONMENT = ("hosts", "port", "database", "user", "password", "service_user")
+"""The options of ``kvs`` that a workload's variables may give, in the place of the operator."""
 
 
 def text_of(content_b64: str | None, name: str = "The file") -> str | None:
@@ -65,6 +68,23 @@ class NodeConfig:
         self._as_switched = switched.get("how") == SWITCHED and switched["sha256"] == own
         self._java_options = probe["java_options"]
         self.version = options["atlasdb_version"] or (probe["atlasdb_version"] or {}).get("version") or ""
+        self._overrides = options["kvs_overrides"] or {}
+        self.filled = self._filled_from(probe.get("environment") or {})
+        if self.filled and self.filled.kvs:
+            resolved = {key: self.filled.kvs[key] for key in _FROM_ENVIRONMENT if key in self.filled.kvs}
+            self._overrides = {**resolved, NAMESPACE: self.filled.namespace, **given_of(self._overrides)}
+
+    def _filled_from(self, environment: dict[str, str]) -> ClientConfig | None:
+        """The configuration as a service with this ``environment`` reads it; None unless that has no problem."""
+        if not environment:
+            return None
+
+        def value_of(placeholder: str) -> str:
+            return environment.get(placeholder[2:-1].partition(":-")[0], placeholder)
+
+        install, runtime = (text and with_placeholders(text, value_of) for text in (self.install, self.runtime))
+        config = self.read(Transformed(install, runtime, [], "", []))
+        return None if config.problems else config
 
     @staticmethod
     def _refuse_unreadable(files: dict) -> None:
@@ -103,7 +123,7 @@ class NodeConfig:
     def _word_of_operator(self) -> dict:
         """The operator's settings for the store, which supplement the files."""
         return {
-            "overrides": self._options["kvs_overrides"] or {},
+            "overrides": self._overrides,
             "harmless_keys": self._options.get("harmless_keys") or (),
         }
 
@@ -187,7 +207,7 @@ def _unreadable(paths: list, uid: int) -> dict:
     }
 
 
-_CONTENT = ("files", "kept_content_b64", "embedded")
+_CONTENT = ("files", "kept_content_b64", "embedded", "environment")
 """The keys of a node module's result that hold the files' text, which no plan needs."""
 
 
@@ -212,13 +232,13 @@ def describe(probe: dict, options: dict, rendered: str | None = None) -> dict:
         node = NodeConfig(probe, options, rendered)
         look["digest"] = node.digest()
         config = node.read()
-        look["kvs"] = config.kvs
+        look["kvs"], route = config.kvs, (node.filled or config).way
         look["config"] = {
             "mode": "held" if node.held else config.mode,
             "namespace": config.namespace,
             "namespace_explicit": config.namespace_explicit,
             "login": config.login,
-            "way": config.way and config.way._asdict(),
+            "way": route and route._asdict(),
             "timelock": config.timelock and asdict(config.timelock),
             "shared": config.shared(),
             "version": node.version,

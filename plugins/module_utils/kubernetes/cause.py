@@ -6,13 +6,13 @@
 
 from __future__ import annotations
 
-import base64
 import contextlib
 from collections.abc import Iterator
 
 from .. import masking
 from ..node.failed_start.cause import Explanation, excerpt, shorten, telling_line
 from ..refusal import Refusal
+from .environment import environment_of
 from .pods import Pod
 from .workload import Workload
 
@@ -58,17 +58,11 @@ def _warnings(workload: Workload, pod: Pod | None) -> Iterator[str]:
 
 def _secrets(workload: Workload) -> set[str]:
     """Those of the configuration in all its versions, and of the environment as far as the login may read it."""
-    container = workload.container
+    environment = environment_of(workload)
     files = [*map(workload.content, workload.keys), *workload.notes.kept.values()]
     texts = [content.decode(errors="replace") for content in files]
-    variables = {one["name"]: one["value"] for one in container.get("env", []) if "value" in one}
+    variables = {name: one.value for name, one in environment.items()}
     secrets = masking.secrets_in_environment(variables).union(*map(masking.secrets_in, texts))
     if any(key.is_secret for key in workload.keys):  # a parser quotes the line that it refuses
         secrets |= {line.strip() for text in texts for line in text.splitlines() if len(line.strip()) > _TELLING_LENGTH}
-    sources = [one.get("valueFrom", {}).get("secretKeyRef") for one in container.get("env", [])]
-    sources += [one.get("secretRef") for one in container.get("envFrom", [])]
-    for name in {source["name"] for source in sources if source}:
-        with contextlib.suppress(Refusal):
-            for secret in workload.kubectl.get([f"secret/{name}"]).values():
-                secrets |= {base64.b64decode(one).decode(errors="replace") for one in secret.get("data", {}).values()}
-    return secrets
+    return secrets | {one.value for one in environment.values() if one.is_secret}

@@ -9,6 +9,7 @@ from __future__ import annotations
 import base64
 import shlex
 import time
+from collections.abc import Iterable
 from typing import Any
 
 from ..node.files.disk import sha256
@@ -17,6 +18,7 @@ from ..node.files.switching import SWITCHED
 from ..node.processes.java import options_in
 from ..node.tls.client_ssl import UNCHECKED, Finding
 from .cause import cause_of
+from .environment import environment_of
 from .mounts import Key
 from .objections import objections, rollout_of
 from .pods import seconds_of
@@ -40,6 +42,8 @@ def look(workload: Workload, asks_reach: bool) -> dict[str, Any]:
     is_intact = workload.is_gated and is_hold(workload.content(workload.install))
     cause = None if workload.serves or (hold and not live) else cause_of(workload)
     grave = [{"code": one.code, "found": one.found, "do": one.do, "is_grave": True} for one in objections(workload)]
+    environment = {name: one.value for name, one in environment_of(workload).items()}
+    texts = b"".join(workload.text_of(one) for one in own if one)
     embedded = switch and switch.embedded
     return {
         "files": {
@@ -50,6 +54,7 @@ def look(workload: Workload, asks_reach: bool) -> dict[str, Any]:
         "same_runtime_file": workload.runtime and _which_file(workload, workload.runtime),
         "kept_content_b64": _kept(workload, hold and hold.sha256),
         "embedded": embedded and {f"{name}_b64": _kept(workload, one) for name, one in embedded._asdict().items()},
+        "environment": {name: value for name, value in environment.items() if f"${{{name}".encode() in texts},
         "hold": hold and hold._asdict(),
         "hold_intact": bool(hold) and is_intact,
         "hold_undone": bool(hold) and not is_intact and workload.has_known_file,
@@ -59,7 +64,7 @@ def look(workload: Workload, asks_reach: bool) -> dict[str, Any]:
         "epoch": notes.epoch,
         "process": _process(workload),
         "clock": time.time(),
-        "java_options": _java_options(workload),
+        "java_options": _java_options(workload, environment.values()),
         "objections": grave + ([] if "readinessProbe" in workload.container else [_NO_PROBE]),
         "start_command": shlex.join(
             [*workload.kubectl.command, "scale", workload.name, f"--replicas={_replicas(workload)}"]
@@ -78,6 +83,7 @@ def look(workload: Workload, asks_reach: bool) -> dict[str, Any]:
             "addresses": [pod.addresses for pod in live if pod.addresses],
             "proxies": sorted({one["name"] for pod in live for one in pod.containers}.intersection(_PROXIES)),
             "rollout": rollout_of(workload),
+            "ending": [pod.name for pod in live if pod.is_deleted],
             "lost": sorted(name for uid, name in workload.unproved.items() if uid not in {pod.uid for pod in live}),
             "is_secret": any(key.is_secret for key in workload.keys),
         },
@@ -124,8 +130,7 @@ def _process(workload: Workload) -> dict[str, Any]:
     }
 
 
-def _java_options(workload: Workload) -> list[str]:
+def _java_options(workload: Workload, values: Iterable[str]) -> list[str]:
     """A start script may take options from any variable, such as JAVA_OPTS."""
     container = workload.container
-    values = (one.get("value", "") for one in container.get("env", []))
     return options_in(" ".join([*container.get("command", []), *container.get("args", []), *values]))

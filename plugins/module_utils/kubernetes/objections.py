@@ -63,8 +63,6 @@ def objections(workload: Workload) -> list[Refusal]:
 
 def rollout_of(workload: Workload) -> str | None:
     """What shows that a rollout is under way."""
-    if going := [pod.name for pod in workload.live_pods if pod.is_deleted]:
-        return f"{', '.join(going)} is being deleted"
     if not workload.is_observed:
         return "its controller has not seen its last change"
     status = workload.found["status"]

@@ -152,8 +152,8 @@ def try_hold(workload: Workload, run: Run) -> None:
         if workload.ready_pods and "readinessProbe" in workload.container:
             sign = "it is ready"
             break
-        own = [one for pod in workload.pods for one in pod.containers if one["name"] == workload.container["name"]]
-        sign = "" if any(one["restartCount"] or "terminated" in one["state"] for one in own) else sign
+        if any(pod.has_failed(workload.container["name"]) for pod in workload.live_pods):
+            sign = ""
     stop(workload, run, {})
     if sign:
         found = f"A pod of {workload.name} was started while {workload.install} was held, and {sign}."

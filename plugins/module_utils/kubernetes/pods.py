@@ -91,6 +91,12 @@ class Pod(NamedTuple):
     def addresses(self) -> list[str]:
         return [one["ip"] for one in self.status.get("podIPs", [])]
 
+    def has_failed(self, container: str) -> bool:
+        """Whether the ``container``, or an init container before it, has ended with an error or was restarted."""
+        own = [one for one in self.status.get("containerStatuses", []) if one["name"] == container]
+        statuses = [*self.status.get("initContainerStatuses", []), *own]
+        return any(one["restartCount"] or one["state"].get("terminated", {}).get("exitCode") for one in statuses)
+
     def started_at(self, container: str) -> float | None:
         """When the running ``container`` began, by its machine's clock."""
         running = (one["state"].get("running") for one in self.containers if one["name"] == container)

@@ -15,6 +15,10 @@ from .client_migration import AUTOMATED
 
 _UNSUPPORTED = "workload-unsupported"
 _LOOPBACK = re.compile(r"localhost|::1|127(\.[0-9]+){3}")
+_AWAIT_IT = (
+    "Wait until it has. If its machine is lost, a migration needs a fence (atlasdb_kvs_new_login). Or see that its"
+    " processes are gone, and say so in timelock_accept_unproven."
+)
 _FENCE = "Put up a fence (atlasdb_kvs_new_login)"
 
 
@@ -61,9 +65,13 @@ def _proxy(service: Service, node: Node) -> Iterator[Refusal]:
 
 
 def _lost_pods(service: Service, node: Node) -> Iterator[Refusal | str]:
-    """A rollback lets the old login in again, so no fence helps there."""
-    is_fenced = service.request.direction == MIGRATE and (service.store.get("fence") or {}).get("new")
-    if node.workload["lost"] and not is_fenced:
+    """Pods whose end no stop can be sure to see. A rollback lets the old login in again, so no fence helps there."""
+    if service.request.direction == MIGRATE and (service.store.get("fence") or {}).get("new"):
+        return
+    if node.workload["ending"] and not service.record.unfinished:
+        found = f"{node.name}: {', '.join(node.workload['ending'])} is being deleted, and has not ended."
+        yield service.request.unless_accepted(Refusal("workload-rollout", found, _AWAIT_IT))
+    if node.workload["lost"]:
         found = f"{node.name}: {', '.join(node.workload['lost'])} has left the API, and no run has seen it end."
         vouch = "see that its processes are gone, and say so in timelock_accept_unproven."
         do = f"{_FENCE}. Or {vouch}" if service.request.direction == MIGRATE else f"On its machine, {vouch}"

@@ -6,7 +6,10 @@
 
 from __future__ import annotations
 
+import base64
+
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.node_facts import describe
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes import workload
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.kubernetes.cluster import (
     NEW,
@@ -191,3 +194,30 @@ def test_what_would_undo_the_hold_or_lose_data_is_an_objection(cluster, metadata
     cluster.workload["metadata"].update(metadata)
     cluster.workload["spec"].update(spec)
     assert [one["code"] for one in Run(1, paused=paused).info()["objections"]] == ([code] if code else [])
+
+
+WITH_VARIABLES = """atlasdb:
+  keyValueService:
+    type: relational
+    connection:
+      {type: postgres, host: "${DB_HOST:-x}", port: 1, dbName: orders, dbLogin: "${LOGIN}", dbPassword: "${PASSWORD}"}
+"""
+
+
+def test_the_containers_variables_give_the_stores_address_and_stay_out_of_the_file_and_the_plan(cluster):
+    cluster._add("ConfigMap", "db", data={"HOST": "db"})
+    cluster._add("Secret", "db", data={"password": base64.b64encode(b"hunter22").decode()})
+    cluster.files.update({"install.yml": WITH_VARIABLES, "runtime.yml": "atlasdb: {}\n"})
+    password = {"name": "PASSWORD", "valueFrom": {"secretKeyRef": {"name": "db", "key": "password"}}}
+    cluster.workload["spec"]["template"]["spec"]["containers"][0].update(
+        envFrom=[{"prefix": "DB_", "configMapRef": {"name": "db"}}], env=[{"name": "LOGIN", "value": "o"}, password]
+    )
+    timelock = {"servers": ["https://tl:8421"], "ssl": {"trustStorePath": "/trust.jks"}}
+    options = {"config_root": None, "runtime_config_root": None, "atlasdb_version": "0.905.0", "timelock": timelock}
+    look = describe(Run(1).info(), {**options, "kvs_overrides": {"port": 6432}})
+    assert look["problems"] == [] and look["planned"]["changed"]
+    assert [look["kvs"][key] for key in ("hosts", "port", "user", "password")] == [["db"], 6432, "o", "hunter22"]
+    assert "hunter22" not in repr({key: value for key, value in look.items() if key not in ("kvs", "content")})
+    del cluster.objects["secret/db"]
+    problems = describe(Run(1).info(), {**options, "kvs_overrides": {}})["problems"]
+    assert {one["code"] for one in problems} == {"config-secret-encrypted"}

@@ -22,7 +22,7 @@ def workload(mode="leader", host="10.0.9.9", config=None, **facts):
     look["config"].update(config or {}, way={"hosts": [host], "ports": [5432]})
     look["probe"]["process"]["sockets"] = []
     usual = {"name": "deployment/orders", "replicas": 3, "addresses": PODS, "proxies": [], "rollout": None, "lost": []}
-    look["probe"]["workload"] = {**usual, **facts}
+    look["probe"]["workload"] = {**usual, "ending": [], **facts}
     return fleets.node(1, look=look)
 
 
@@ -46,6 +46,7 @@ def test_a_leader_block_is_compared_with_the_replicas():
     ("node", "code"),
     [
         (workload(rollout="1 of its 3 pods have its latest template"), "workload-rollout"),
+        (workload(ending=["pod/orders-0"]), "workload-rollout"),
         (workload(proxies=["istio-proxy"]), "workload-unsupported"),
         (workload(host="127.0.0.1"), "workload-unsupported"),
         ({**workload(), "migration": "automated"}, "workload-unsupported"),
