@@ -40,7 +40,9 @@ def _logs(workload: Workload, pod: Pod) -> Iterator[tuple[str, str]]:
     container = next(failing, workload.container["name"])
     for which, options in (("log", ()), ("previous log", ("--previous",))):
         with contextlib.suppress(Refusal):
-            yield f"The {which} of {pod.name} has", workload.kubectl.log(pod.name, container, *options)
+            text = workload.kubectl.log(pod.name, container, *options)
+            if not text.startswith("unable to retrieve container logs"):
+                yield f"The {which} of {pod.name} has", text
 
 
 def _warnings(workload: Workload, pod: Pod | None) -> Iterator[str]:
