@@ -67,7 +67,7 @@ def look(workload: Workload, asks_reach: bool) -> dict[str, Any]:
         "java_options": _java_options(workload, environment.values()),
         "objections": grave + ([] if "readinessProbe" in workload.container else [_NO_PROBE]),
         "start_command": shlex.join(
-            [*workload.kubectl.command, "scale", workload.name, f"--replicas={_replicas(workload)}"]
+            [*workload.kubectl.command, "scale", workload.name, f"--replicas={workload.replicas_to_serve}"]
         ),
         "manager_state": workload.readiness,
         "why_not_startable": None,
@@ -79,7 +79,7 @@ def look(workload: Workload, asks_reach: bool) -> dict[str, Any]:
         "reach": {"findings": [_UNREACHED._asdict()], "servers": {}, "detours": []} if asks_reach else None,
         "workload": {
             "name": workload.name,
-            "replicas": _replicas(workload),
+            "replicas": workload.replicas_to_serve,
             "addresses": [pod.addresses for pod in live if pod.addresses],
             "proxies": sorted({one["name"] for pod in live for one in pod.containers}.intersection(_PROXIES)),
             "rollout": rollout_of(workload),
@@ -88,12 +88,6 @@ def look(workload: Workload, asks_reach: bool) -> dict[str, Any]:
             "is_secret": any(key.is_secret for key in workload.keys),
         },
     }
-
-
-def _replicas(workload: Workload) -> int:
-    """How many a start by a run would give it."""
-    switch = workload.notes.switch
-    return workload.replicas_before or (switch.hold.replicas if switch else 0) or 1
 
 
 def _file(path: str | None, content: bytes) -> dict[str, Any]:

@@ -49,7 +49,7 @@ class Switch(NamedTuple):
     """The last change from the files ``before`` to the ``new`` ones, which ends the ``hold``.
 
     ``how`` is as on a host. ``embedded`` are the files before the last switch to TimeLock. ``deployed`` are those that
-    the chart is taken to have, and ``served`` says whether the workload has come up with the new ones.
+    the chart is taken to have, and ``served`` says whether the workload has come up with its ``replicas``.
     """
 
     how: str
@@ -59,6 +59,7 @@ class Switch(NamedTuple):
     new: Files
     embedded: Files | None
     deployed: Files
+    replicas: int
     served: bool = False
 
     def is_in_place(self, files: Files) -> bool:

@@ -25,7 +25,7 @@ _SEE_LOG = "Fix what the pod's log and events say. If it only starts slowly, rai
 def release(workload: Workload, at_least: int) -> bool:
     """Lift the gate, and give the workload the replicas that it had. Return whether that was needed."""
     switch = workload.notes.switch
-    had = switch.hold.replicas if switch and not (switch.served and workload.replicas) else workload.replicas
+    had = switch.replicas if switch and not (switch.served and workload.replicas) else workload.replicas
     workload.remove_finalizers()
     return workload.scale(max(had, at_least), gated=False, held_by=None)
 

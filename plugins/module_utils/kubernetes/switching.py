@@ -99,7 +99,8 @@ def _switch(workload: Workload, run: Run, how: str, held: Hold, new: Files, embe
     # Nobody has taken a change into the chart that has not served, or that this very run has made.
     is_untold = earlier and (earlier.run_id == run.run_id or not earlier.served)
     deployed = earlier.deployed if earlier and is_untold else before
-    workload.note(switch=Switch(how, run.run_id, held, before, new, embedded, deployed))
+    replicas = held.replicas if how == PUT_BACK else workload.replicas_to_serve
+    workload.note(switch=Switch(how, run.run_id, held, before, new, embedded, deployed, replicas))
     _write_runtime(workload, new)
     workload.write(workload.install, workload.text_of(new.install))
     workload.notes = workload.notes._replace(hold=None, staged=None)

@@ -138,6 +138,11 @@ class Workload:
         return self._stopped_by.replicas if self._stopped_by else self.replicas
 
     @property
+    def replicas_to_serve(self) -> int:
+        """One that somebody has scaled to 0 gets what a run gave it last."""
+        return self.replicas_before or (self.notes.switch.replicas if self.notes.switch else 0) or 1
+
+    @property
     def was_seen(self) -> bool:
         """Whether it has pods, or had some when a run stopped it. Nobody has seen the end of any other."""
         return bool(self.live_pods or (self._stopped_by and self._stopped_by.seen))

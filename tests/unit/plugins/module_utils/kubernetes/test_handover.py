@@ -174,9 +174,12 @@ def test_a_pod_of_nobody_with_the_configuration_is_found_by_the_plan_and_by_the_
     assert Run(1).stop()["code"] == "node-still-running"
 
 
-def test_a_workload_that_somebody_has_scaled_to_nothing_was_not_seen(cluster):
+def test_a_workload_that_somebody_has_scaled_to_nothing_was_not_seen_and_gets_its_last_replicas(cluster):
+    Run(1).migrate()
     cluster.deploy(OLD, replicas=0)
-    assert Run(1).stop()["proofs"][1]["seen_before"] is False
+    _staged, stopped, _started = Run(2).migrate()
+    assert stopped["proofs"][1]["seen_before"] is False
+    assert_serves(cluster, NEW)
 
 
 @pytest.mark.parametrize(
