@@ -21,13 +21,14 @@ from tools.checks.parts import PARTS
 
 # What the tests share lies in support/, and pytest imports a file without its folder.
 sys.path.insert(0, str(Path(__file__).parent))
-pytest.register_assert_rewrite("support.fleet", "support.store_contract")
+pytest.register_assert_rewrite("support.fleet", "support.store_contract", "support.workloads")
 
 LONGEST_FIRST = (
     "test_migrate_window",
     "test_timelock_servers",
     "test_via_on_hosts",
     "test_end_to_end_on_hosts",
+    "test_kubernetes_story",
     "test_migrate_killed",
     "test_reverse",
     "test_migrate_fence",

@@ -40,11 +40,12 @@ Found = TypeVar("Found")
 
 def until(condition: Callable[[], Found], what: Callable[[], str]) -> Found:
     """The first true value of `condition`. Raises RuntimeError with `what` has not happened."""
-    deadline = time.monotonic() + PATIENCE_SECONDS
+    started = time.monotonic()
     while not (value := condition()):
-        if time.monotonic() > deadline:
+        if (waited := time.monotonic() - started) > PATIENCE_SECONDS:
             raise RuntimeError(f"Not within {PATIENCE_SECONDS} s: {what()}")
-        time.sleep(0.5)
+        # Each look may be a kubectl, which a busy machine feels.
+        time.sleep(min(0.5 + waited / 5, 5))
     return value
 
 

@@ -1,0 +1,184 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What works against a run on Kubernetes: deployments in the outage, pods that nobody sees, and its own death."""
+
+from __future__ import annotations
+
+import collections
+import json
+
+import pytest
+
+from lab.kubernetes.cluster import as_list, until
+from lab.kubernetes.workload import CONFIG_MAP, DEPLOYMENT, STATEFUL_SET, Shape
+from support.fence_logins import for_a_fence, old_may_log_in
+from support.fleet import ACTIVE, REVERSE_STEPS, STEPS, wait_for
+from support.kills import usual_effects
+from support.workloads import await_timestamps, cluster, lab, workloads
+
+__all__ = ["cluster", "lab"]
+
+pytestmark = pytest.mark.long("kubernetes")
+
+
+def _names(workload) -> list[str]:
+    return [pod["metadata"]["name"] for pod in workload.pods()]
+
+
+def _delete_by_force(workload, *pods: str) -> None:
+    workload.kubectl("delete", "pod", "--force", "--grace-period=0", "--wait=false", *pods)
+
+
+def _sessions(lab, workload) -> int:
+    with lab.postgres.connect() as session:
+        return session.execute("SELECT FROM pg_stat_activity WHERE usename = %s", [workload.name]).rowcount
+
+
+@pytest.mark.parametrize("kind", [DEPLOYMENT, STATEFUL_SET])
+def test_what_undoes_the_hold_is_seen_before_the_invalidation_and_an_apply_does_not_undo_it(
+    cluster, lab, tmp_path, kind
+):
+    with workloads(cluster, lab, tmp_path, Shape(kind)) as services:
+        (workload,) = services.workloads
+
+        with services.paused("end-fast_forward") as run:
+            cluster.run("kubectl", "replace", "--filename=-", given=json.dumps(as_list(*workload.manifests())))
+            workload.wait_healthy()
+            assert await_timestamps(workload, _names(workload)) == {"leader"}
+
+        assert not run.ok and services.store(workload)[0] == ACTIVE, run.tail
+        services.assert_as_before()
+
+        with services.paused("end-stop") as run:
+            ever = len(workload.requests())
+            workload.start()
+            until(lambda: len(workload.pods()) == 2, workload.described)
+            assert [pod["spec"].get("nodeName") for pod in workload.pods()] == [None, None]
+            assert len(workload.requests()) == ever
+
+        assert run.ok, run.tail
+        services.assert_migrated()
+
+
+def test_a_forgotten_pod_with_a_copy_of_the_configuration_is_found_by_its_sessions(cluster, lab, tmp_path):
+    with workloads(cluster, lab, tmp_path, Shape()) as services:
+        (workload,) = services.workloads
+        pod = workload.pod()
+        pod["volumes"][0]["configMap"]["name"] = "copy"
+        services.set(timelock_session_wait=5)
+
+        with services.paused("end-prepare") as run:
+            copy = workload.object("v1", CONFIG_MAP, "copy", data=workload.files)
+            cluster.apply(copy, workload.object("v1", "Pod", "forgotten", spec=pod))
+            await_timestamps(workload, ["forgotten"])
+
+        address = workload.get("pod/forgotten")["status"]["podIP"]
+        assert "kvs-session-open" in run.codes and address in " ".join(run.verdict), run.tail
+        services.assert_as_before()
+
+        workload.kubectl("delete", "pod/forgotten")
+        workload.wait_healthy()
+        services.write()
+        services.migrate()
+        services.assert_migrated()
+
+
+def test_pods_of_a_lost_kubelet_and_those_deleted_by_force_do_not_count_as_stopped_but_a_fence_does(
+    cluster, lab, tmp_path
+):
+    with workloads(cluster, lab, tmp_path, Shape(STATEFUL_SET)) as services:
+        (workload,) = services.workloads
+        pods = _names(workload)
+        services.set(atlasdb_stop_timeout=15, timelock_session_wait=5)
+
+        run = services.begin("migrate.yml", breakpoints=("begin-stop", "begin-put_back"))
+        run.wait_at("begin-stop")
+        with cluster.lost_kubelet():
+            run.go_on("begin-stop")
+            run.wait_at("begin-put_back")
+            assert await_timestamps(workload, pods) == {"leader"}
+        run.go_on("begin-put_back")
+        run.wait()
+
+        assert "proof-missing" in run.codes and "fence" in " ".join(run.verdict), run.tail
+        services.assert_as_before()
+
+        with cluster.lost_kubelet():
+            _delete_by_force(workload, *pods)
+            workload.kubectl("scale", workload.unit, "--replicas=0")
+            _delete_by_force(workload, "--all")
+            until(lambda: not workload.pods(), workload.described)
+            run = services.play("migrate.yml")
+            assert await_timestamps(workload, pods) == {"leader"}
+
+        assert not run.ok and services.store(workload)[0] == ACTIVE, run.tail
+        workload.start()
+        services.assert_as_before()
+
+        services.own[workload] = for_a_fence(lab, workload)
+        services.set(atlasdb_stop_timeout=15)
+        run = services.begin("migrate.yml", breakpoints=("begin-stop", "begin-restart_first"))
+        run.wait_at("begin-stop")
+        with cluster.lost_kubelet():
+            _delete_by_force(workload, pods[0])
+            run.go_on("begin-stop")
+            run.wait_at("begin-restart_first")
+            assert not old_may_log_in(lab, workload) and _sessions(lab, workload) == 0
+            # The checker cannot know that what they take from their block from now on is written nowhere.
+            workload.load(0, 1)
+        until(lambda: not workload.processes(), workload.described)
+        services.load(2)
+        run.go_on("begin-restart_first")
+
+        assert run.wait().ok, run.tail
+        services.assert_migrated()
+
+
+def _kill_at_a_new_effect(services, playbook: str, moments: list[str], seen: set) -> bool:
+    """Run the playbook until it has an effect at which no run was killed yet; whether there was one.
+
+    A write to the cluster is known by its task, its words without names, and how many like it the task has had.
+    """
+    waiting = tuple(moment for moment in moments if moment not in seen)
+    run, counts = services.begin(playbook, breakpoints=waiting, LAB_HOLD_WRITES="1"), collections.Counter()
+
+    def effect():
+        for file in run.folder.glob("*.written"):
+            task = next(event for event in reversed(run.events) if event["event"] == "task")
+            words = tuple(word.partition("/")[0] for word in file.read_text().split() if not word.startswith("-"))
+            counts[write := (task["step"], task["name"], *words[:2])] += 1
+            if task["step"] and (*write, counts[write]) not in seen:
+                return (*write, counts[write])
+            file.unlink()
+        return next(filter(run.waits_at, waiting), None) or run.process.poll() is not None
+
+    try:
+        found = wait_for(effect, "an effect", 1200)
+    finally:
+        run.kill_with_all()
+    if found is True:
+        assert run.ok, f"after kills at {seen}:{run.tail}"
+        return False
+    seen.add(found)
+    return True
+
+
+@pytest.mark.parametrize("kind", [DEPLOYMENT, STATEFUL_SET])
+def test_runs_that_are_killed_at_each_effect_end_as_one_that_is_not_and_leave_nothing(cluster, lab, tmp_path, kind):
+    with workloads(cluster, lab, tmp_path, Shape(kind)) as services:
+        (workload,) = services.workloads
+        spec = workload.get(workload.unit)["spec"]
+        for playbook, steps, assert_done in (
+            ("migrate.yml", STEPS, services.assert_migrated),
+            ("reverse.yml", REVERSE_STEPS, services.assert_as_before),
+        ):
+            on_the_store = [one for one in usual_effects(steps) if one.module.startswith(("timestamp_", "timelock_"))]
+            moments, seen = [effect.moment("after") for effect in on_the_store], set()
+
+            while _kill_at_a_new_effect(services, playbook, moments, seen):
+                services.assert_clean()
+
+            assert seen > set(moments)
+            assert_done()
+            assert workload.get(workload.unit)["spec"] == spec

@@ -1,0 +1,209 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Workloads of each shape beside a service on hosts, a release of Helm, and what the plan refuses."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+
+import pytest
+import yaml
+
+from lab import processes
+from lab.kubernetes import programs
+from lab.kubernetes.cluster import OPERATOR, until
+from lab.kubernetes.workload import DEPLOYMENT, INSTALL, SECRET, STATEFUL_SET, Shape
+from lab.lab import services_named
+from lab.layout import DEFAULT_VERSION
+from support.fleet import of_services
+from support.workloads import cluster, lab, new_name, workloads
+
+__all__ = ["cluster", "lab"]
+
+pytestmark = pytest.mark.long("kubernetes")
+
+
+def test_workloads_of_both_kinds_and_a_service_on_hosts_are_rehearsed_migrated_and_rolled_back(cluster, lab, tmp_path):
+    shapes = (
+        Shape(STATEFUL_SET, 2, SECRET, sub_path=True, runtime_file=True),
+        Shape(DEPLOYMENT, 1, password_variable=True),
+    )
+    with workloads(cluster, lab, tmp_path, *shapes) as services:
+        _in_a_secret, from_a_variable = services.workloads
+        (settings,) = services_named([new_name()], 1, ["sls"], DEFAULT_VERSION, leader=False)
+        lab.add([settings])
+        services.services.append(lab.services[settings.name])
+        services.load(2)
+        services.own[from_a_variable] = {"atlasdb_kvs_overrides": {"password": from_a_variable.settings.password}}
+        services.set(timelock_waves=[3])
+        before = services.look()
+        services.migrate("--check")
+        assert services.look() == before
+
+        services.succeed("rehearse.yml")
+
+        services.assert_as_before()
+
+        services.migrate("--diff", "-vvv")
+
+        services.assert_migrated()
+        assert "${DB_PASSWORD}" in from_a_variable.configuration()[INSTALL]
+        pods = services.look()["cluster"]
+        assert services.migrate().changed == {}
+        services.succeed("status.yml")
+        assert services.look()["cluster"] == pods
+
+        services.succeed("reverse.yml")
+
+        services.assert_as_before()
+        told = services.told()
+        assert [service.name for service in services.services if service.settings.password in told] == []
+        processes.end(of_services(lab, services.services), 2)
+
+
+def _write_chart(chart, workload) -> None:
+    """Its configuration is a file of the chart, and an autoscaler wants at least the replicas that it has."""
+    configuration, deployment = workload.manifests()
+    target = {"apiVersion": "apps/v1", "kind": DEPLOYMENT, "name": workload.name}
+    wanted = {"scaleTargetRef": target, "minReplicas": workload.shape.replicas, "maxReplicas": 4}
+    autoscaler = workload.object("autoscaling/v2", "HorizontalPodAutoscaler", workload.name, spec=wanted)
+    del configuration["data"]
+    data = f'data:\n  {INSTALL}: |\n{{{{ .Files.Get "{INSTALL}" | indent 4 }}}}\n'
+    (chart / "templates").mkdir(parents=True)
+    (chart / "Chart.yaml").write_text(yaml.safe_dump({"apiVersion": "v2", "name": "service", "version": "1.0.0"}))
+    (chart / INSTALL).write_text(workload.files[INSTALL])
+    (chart / "templates/configuration.yaml").write_text(yaml.safe_dump(configuration) + data)
+    (chart / "templates/workload.yaml").write_text(yaml.safe_dump_all([deployment, autoscaler]))
+
+
+def test_a_release_is_held_against_helm_and_its_autoscaler_and_its_chart_takes_the_patch(cluster, lab, tmp_path):
+    with workloads(cluster, lab, tmp_path, Shape(), start=False) as services:
+        (workload,), chart = services.workloads, tmp_path / "chart"
+        _write_chart(chart, workload)
+
+        def upgrade(*options):
+            cluster.run("helm", "upgrade", "--install", "--namespace", workload.namespace, "release", chart, *options)
+
+        upgrade()
+        services.assert_as_before()
+
+        with services.paused("end-stop") as run:
+            ever = len(workload.requests())
+            upgrade("--force-conflicts")
+            until(lambda: workload.get(workload.unit)["status"].get("updatedReplicas") == 2, workload.described)
+            assert workload.configuration() == workload.files
+            assert [pod["spec"].get("nodeName") for pod in workload.pods()] == [None, None]
+            assert len(workload.requests()) == ever
+
+        assert run.ok, run.tail
+        services.assert_migrated()
+        migrated = workload.configuration()
+
+        upgrade("--force-conflicts")
+
+        assert "config-drifted" in services.play("status.yml").output
+
+        (patch,) = services.reports.glob("*.patch")
+        subprocess.run(["patch", chart / INSTALL, patch], check=True)
+        upgrade()
+
+        assert workload.configuration() == migrated
+        services.succeed("status.yml")
+        services.assert_migrated()
+
+
+def _owned(workload, _configuration, deployment):
+    workload.kubectl("create", "configmap", "cluster-of-an-operator")
+    owner = workload.get("configmap/cluster-of-an-operator")["metadata"]
+    deployment["metadata"]["ownerReferences"] = [
+        {"apiVersion": "v1", "kind": "ConfigMap", "name": owner["name"], "uid": owner["uid"], "controller": True}
+    ]
+
+
+def _of_argo_cd(workload, _configuration, deployment):
+    tracked = f"shop:apps/Deployment:{workload.namespace}/{workload.name}"
+    deployment["metadata"]["annotations"] = {"argocd.argoproj.io/tracking-id": tracked}
+
+
+def _of_flux(_workload, _configuration, deployment):
+    deployment["metadata"]["labels"] = {"kustomize.toolkit.fluxcd.io/name": "shop"}
+
+
+def _of_keda(workload, _configuration, _deployment):
+    target = {"apiVersion": "apps/v1", "kind": DEPLOYMENT, "name": workload.name}
+    spec = {"scaleTargetRef": target, "maxReplicas": 1}
+    autoscaler = workload.object("autoscaling/v2", "HorizontalPodAutoscaler", f"keda-hpa-{workload.name}", spec=spec)
+    autoscaler["metadata"]["labels"] = {"scaledobject.keda.sh/name": workload.name}
+    workload.cluster.apply(autoscaler)
+
+
+def _rolling_out(_workload, _configuration, deployment):
+    deployment["spec"]["strategy"] = {"type": "RollingUpdate"}
+
+
+def _immutable(_workload, configuration, _deployment):
+    configuration["immutable"] = True
+
+
+def _from_an_init_container(_workload, _configuration, deployment):
+    pod = deployment["spec"]["template"]["spec"]
+    (container,) = pod["containers"]
+    mounts = [*container["volumeMounts"], {"name": "source", "mountPath": "/source"}]
+    pod["initContainers"] = [{
+        "name": "render", "image": programs.IMAGE, "volumeMounts": mounts,
+        "command": ["/bin/cp", f"/source/{INSTALL}", mounts[0]["mountPath"]],
+    }]  # fmt: skip
+    pod["volumes"] = [{"name": "config", "emptyDir": {}}, pod["volumes"][0] | {"name": "source"}, *pod["volumes"][1:]]
+
+
+def _shared_with_a_cron_job(workload, _configuration, _deployment):
+    job = {"spec": {"template": {"spec": workload.pod() | {"restartPolicy": "Never"}}}}
+    spec = {"schedule": "0 0 29 2 *", "jobTemplate": job}
+    workload.cluster.apply(workload.object("batch/v1", "CronJob", f"{workload.name}-sweep", spec=spec))
+
+
+MISTAKES = {
+    "owned": ("workload-managed", _owned, {}),
+    "Argo CD": ("workload-managed", _of_argo_cd, {}),
+    "Flux": ("workload-managed", _of_flux, {"atlasdb_kubernetes_paused": ["argocd", "keda"]}),
+    "KEDA": ("workload-managed", _of_keda, {}),
+    "rollout": ("workload-rollout", _rolling_out, {}),
+    "immutable": ("config-not-writable", _immutable, {}),
+    "init container": ("config-not-writable", _from_an_init_container, {}),
+    "image": ("config-not-writable", None, {"atlasdb_config_path": "/opt/service/install.yml"}),
+    "CronJob": ("config-shared", _shared_with_a_cron_job, {}),
+    "rights": ("workload-denied", None, {"atlasdb_kubernetes_context": OPERATOR}),
+    "automated": ("workload-unsupported", None, {"timelock_migration": "automated"}),
+    "paused": (None, _of_argo_cd, {"atlasdb_kubernetes_paused": ["argocd"]}),
+}
+"""The code of each, what it does to the manifests, and its variables."""
+
+
+@pytest.mark.refuses("workload-managed", "workload-rollout", "workload-denied", "workload-unsupported", "config-shared")
+def test_one_plan_refuses_each_workload_that_cannot_be_held_or_configured_and_changes_nothing(cluster, lab, tmp_path):
+    with workloads(cluster, lab, tmp_path, *[Shape(replicas=1)] * len(MISTAKES), start=False) as services:
+        services.load(0)
+        named = dict(zip(MISTAKES, services.workloads, strict=True))
+        for name, (_code, make, variables) in MISTAKES.items():
+            manifests = named[name].manifests()
+            if make:
+                make(named[name], *manifests)
+            cluster.apply(*manifests)
+            services.own[named[name]] = variables
+        for workload in services.workloads:
+            workload.wait_healthy()
+        stuck = {"spec": {"template": {"spec": {"nodeSelector": {"disk": "none"}}}}}
+        named["rollout"].kubectl("patch", named["rollout"].unit, f"--patch={json.dumps(stuck)}")
+        until(lambda: len(named["rollout"].pods()) == 2, named["rollout"].described)
+        services.write()
+        logins = ":".join(cluster.environment(user)["KUBECONFIG"] for user in (services.user, OPERATOR))
+
+        run = services.refused(KUBECONFIG=logins)
+
+        found = {
+            name: {reason.split(": ")[1] for reason in run.reasons if reason.startswith(f"{workload.name}: ")}
+            for name, workload in named.items()
+        }
+        assert found == {name: {code} - {None} for name, (code, *_how) in MISTAKES.items()}, run.tail

@@ -1,0 +1,72 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A Deployment in a real cluster, and an operator who has the Role of docs/privileges.md and no other right."""
+
+from __future__ import annotations
+
+import re
+
+import yaml
+
+from lab.kubernetes.cluster import OPERATOR
+from lab.kubernetes.workload import INSTALL, TRUST_STORE, Shape
+from support.documented_rights import PAGE
+from support.workloads import cluster, lab, workloads
+
+__all__ = ["cluster", "lab"]
+
+
+def _grant_the_documented_role(workload) -> None:
+    text = re.search(r"## Kubernetes\n.*?```yaml\n(.*?)```", PAGE, re.DOTALL)[1]
+    text = text.replace("orders", workload.name).replace("shop", workload.namespace)
+    (role,) = (one for one in yaml.safe_load_all(text) if one["kind"] == "Role")
+    workload.cluster.apply(role)
+    workload.kubectl("create", "rolebinding", OPERATOR, f"--role={role['metadata']['name']}", f"--user={OPERATOR}")
+
+
+def _besides_the_migrations_keys(text: str) -> dict:
+    document = yaml.safe_load(text)
+    for key in ("leader", "timelock", "namespace"):
+        document["atlasdb"].pop(key, None)
+    document["atlasdb-runtime"].pop("timelockRuntime", None)
+    return document
+
+
+def test_a_deployment_is_planned_comes_back_from_a_failed_start_is_migrated_and_rolled_back(cluster, lab, tmp_path):
+    with workloads(cluster, lab, tmp_path, Shape(), start=False) as services:
+        (workload,) = services.workloads
+        _grant_the_documented_role(workload)
+        services.user = OPERATOR
+        services.start()
+        spec, before = workload.get(workload.unit)["spec"], services.look()
+
+        services.succeed("plan.yml")
+
+        assert services.look() == before
+
+        trusted = workload.trust_store.read_bytes()
+        workload.trust_store.unlink()
+
+        run = services.play("migrate.yml")
+
+        assert not run.ok and run.verdict[0].startswith(f"{workload.name}: failed, and is up"), run.tail
+        assert f"The trust store cannot be read: {TRUST_STORE}" in " ".join(run.verdict), run.tail
+        services.assert_as_before()
+
+        workload.trust_store.write_bytes(trusted)
+
+        run = services.migrate()
+
+        services.assert_migrated()
+        old, new = workload.files[INSTALL], workload.configuration()[INSTALL]
+        assert _besides_the_migrations_keys(new) == _besides_the_migrations_keys(old)
+        assert workload.get(workload.unit)["spec"] == spec
+        patch = max(services.reports.glob("*.patch"), key=lambda path: path.stat().st_mtime)
+        assert "+  timelock:" in patch.read_text() and patch.name in "".join(run.last_screen), run.tail
+
+        services.succeed("reverse.yml")
+
+        services.assert_as_before()
+        assert workload.get(workload.unit)["spec"] == spec
+        assert workload.settings.password not in services.told()
