@@ -1,15 +1,17 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the modules that talk to a store have in common."""
+"""What many modules have in common: where they run, and that they change nothing."""
 
 from __future__ import annotations
 
 
 class ModuleDocFragment:
-    """Used as C(extends_documentation_fragment: atlasdb.timelock.attributes)."""
+    """Used as C(extends_documentation_fragment: atlasdb.timelock.attributes), or with the name of a part."""
 
     DOCUMENTATION = r"""
+author:
+  - the atlasdb.timelock authors (!UNKNOWN)
 attributes:
   action:
     description:
@@ -20,4 +22,14 @@ attributes:
     description: The supported platforms.
     platforms: posix
     support: full
+"""
+
+    READ_ONLY = r"""
+attributes:
+  check_mode:
+    description: Nothing is written in any mode.
+    support: full
+  diff_mode:
+    description: Nothing is changed, so there is no difference to show.
+    support: none
 """

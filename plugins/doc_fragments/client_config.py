@@ -11,21 +11,59 @@ class ModuleDocFragment:
 
     DOCUMENTATION = r"""
 options:
-  path:
-    description: The service's configuration file (install configuration) on the node. Absolute.
-    type: path
-    required: true
-  runtime_path:
-    description: The service's runtime configuration file, if it has a second one.
-    type: path
-  service_name:
-    description: Name of the service that the node belongs to.
-    type: str
-    required: true
   service:
     description: How the service is started, stopped and monitored. See O(atlasdb.timelock.node_info#module:service).
     type: dict
     required: true
+  config_root:
+    description:
+      - The location of the AtlasDB block in O(path), such as V(/atlasdb) or V(install.atlas).
+      - By default the module searches for the block, and takes two candidates as a reason to refuse.
+    type: str
+  runtime_config_root:
+    description:
+      - The location of the runtime block. By default the module searches for it. If the block named here does not
+        exist, the new configuration gets it.
+    type: str
+  atlasdb_version:
+    description:
+      - The version of the service's AtlasDB client. It decides which block gets the TimeLock settings. By default it is
+        read from the names of the libraries, whose folder is known without an option only in the SLS layout.
+    type: str
+  timelock:
+    description: The TimeLock settings to write into the configuration. If omitted, no configuration is computed.
+    type: dict
+    suboptions:
+      servers:
+        description: The base URLs of all servers.
+        type: list
+        elements: str
+        required: true
+      ssl:
+        description:
+          - The value of C(sslConfiguration) in the configuration. The paths are on the node. An AtlasDB client does not
+            start without a trust store, even with C(http).
+        type: dict
+        required: true
+        suboptions:
+          trustStorePath:
+            description: The trust store on the node. Without it the plan is refused with C(config-tls-missing).
+            type: str
+          trustStoreType:
+            description: The type of the trust store, as the AtlasDB client names it.
+            type: str
+          keyStorePath:
+            description: The key store on the node, for a client certificate.
+            type: str
+          keyStorePassword:
+            description: The password of the key store.
+            type: str
+          keyStoreType:
+            description: The type of the key store, as the AtlasDB client names it.
+            type: str
+          keyStoreKeyAlias:
+            description: The alias of the key to use from the key store.
+            type: str
   kvs_overrides:
     description:
       - Options of the store that replace what the files say, such as a value that is encrypted there, or an

@@ -5,12 +5,9 @@
 
 from __future__ import annotations
 
+from textwrap import indent
 
-class ModuleDocFragment:
-    """Used as C(extends_documentation_fragment: atlasdb.timelock.kvs)."""
-
-    DOCUMENTATION = r"""
-options:
+_KVS = r"""
   kvs:
     description:
       - The store (C(keyValueService)), as M(atlasdb.timelock.client_config_info) reads it from a node's configuration.
@@ -115,6 +112,36 @@ options:
             O(kvs.sslmode) and O(kvs.verify_names).
         type: bool
         default: true
+"""
+
+_IGNORE_SESSIONS = r"""
+  ignore_sessions:
+    description:
+      - The sessions to ignore because they are not AtlasDB clients, such as monitoring. Both the user and the
+        application name must match.
+    type: list
+    elements: dict
+    default: []
+    suboptions:
+      user:
+        description: The login of the session.
+        type: str
+        required: true
+      application:
+        description: The application name of the session.
+        type: str
+        required: true
+"""
+
+_OF_EACH_STORE = indent(_KVS + _IGNORE_SESSIONS, "    ").replace("O(kvs.", "O(stores[].kvs.")
+
+
+class ModuleDocFragment:
+    """Used as C(extends_documentation_fragment: atlasdb.timelock.kvs), or with the name of a part."""
+
+    DOCUMENTATION = rf"""
+options:
+{_KVS}
 requirements:
   - psycopg (for PostgreSQL), where the module runs
   - cassandra-driver (for Cassandra), where the module runs
@@ -127,4 +154,46 @@ notes:
   - On Cassandra the login needs C(SELECT) and C(MODIFY) on the timestamp table, and C(CREATE) for the keyspace
     C(atlasdb_timelock) and its own table there.
   - A missing privilege is reported with the C(GRANT) statement that gives it.
+"""
+
+    IGNORE_SESSIONS = f"options:{_IGNORE_SESSIONS}"
+
+    STORES = rf"""
+options:
+  stores:
+    description:
+      - The store of each service, as the filter P(atlasdb.timelock.fleet_stores#filter) gives them.
+    type: list
+    elements: dict
+    required: true
+    suboptions:
+      service:
+        description: Name of the service.
+        type: str
+        required: true
+      new_login:
+        description: The login that replaces the service's own login. The old login is then shut out.
+        type: dict
+        suboptions:
+          username:
+            description: The login.
+            type: str
+            required: true
+          password:
+            description: The password of the login. The plan uses it to test the login.
+            type: str
+            required: true
+      known_clients:
+        description: The addresses and networks of this store's clients that belong to no service.
+        type: list
+        elements: str
+        default: []
+      poolers:
+        description: The poolers that lead to this PostgreSQL database, each as C(host:port). Each is asked for its
+          clients, also if no node uses it.
+        type: list
+        elements: str
+        default: []
+        version_added: 0.4.0
+{_OF_EACH_STORE}
 """

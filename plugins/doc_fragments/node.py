@@ -8,7 +8,7 @@ from __future__ import annotations
 
 
 class ModuleDocFragment:
-    DOCUMENTATION = r"""
+    NAMES = r"""
 options:
   path:
     description: The service's configuration file (install configuration) on the node. Absolute.
@@ -21,6 +21,9 @@ options:
     description: Name of the service that the node belongs to.
     type: str
     required: true
+"""
+
+    _SERVICE = r"""
   service:
     description: How the service is started, stopped and monitored on the node.
     type: dict
@@ -95,7 +98,7 @@ notes:
     root.
 """
 
-    EFFECTS = r"""
+    RUN = r"""
 options:
   epoch:
     description:
@@ -111,9 +114,15 @@ options:
     description: The name of the person who started the run. The held file shows this name.
     type: str
     required: true
+"""
+
+    _LOCK_TIMEOUT = r"""
   lock_timeout:
     description: Seconds to wait for another module that works on the same node. After that, this module refuses with
       C(operator-locked).
     type: int
     default: 60
 """
+
+    DOCUMENTATION = NAMES + _SERVICE
+    EFFECTS = RUN + _LOCK_TIMEOUT

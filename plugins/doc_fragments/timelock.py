@@ -47,3 +47,21 @@ options:
 requirements:
   - requests (2.32.2 or later, with urllib3 2.2 or later), where the module runs
 """
+
+    PROOF = r"""
+options:
+  service:
+    description:
+      - The service that RV(timelock_proof) is for. The proof needs this option, O(run_id), O(epoch) and
+        O(kvs_identity) together.
+    type: str
+  run_id:
+    description: The run that takes the proof.
+    type: str
+  epoch:
+    description: The epoch of the run's lock.
+    type: int
+  kvs_identity:
+    description: The C(identity) of the service's store, as M(atlasdb.timelock.timestamp_info) returns it.
+    type: dict
+"""

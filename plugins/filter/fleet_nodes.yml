@@ -17,10 +17,7 @@ DOCUMENTATION:
       type: list
       elements: str
       required: true
-    hostvars:
-      description: The variable C(hostvars).
-      type: dict
-      required: true
+  extends_documentation_fragment: atlasdb.timelock.roles_only.hostvars
 EXAMPLES: |
   nodes: "{{ groups['atlasdb_services'] | atlasdb.timelock.fleet_nodes(hostvars) }}"
 RETURN:

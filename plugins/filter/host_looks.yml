@@ -18,10 +18,7 @@ DOCUMENTATION:
       type: list
       elements: dict
       required: true
-    hostvars:
-      description: The variable C(hostvars).
-      type: dict
-      required: true
+  extends_documentation_fragment: atlasdb.timelock.roles_only.hostvars
 EXAMPLES: |
   host_looks: "{{ [sockets_of_cassandra] | atlasdb.timelock.host_looks(hostvars) }}"
 RETURN:

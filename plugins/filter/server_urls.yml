@@ -18,10 +18,6 @@ DOCUMENTATION:
       type: list
       elements: str
       required: true
-    hostvars:
-      description: The variable C(hostvars).
-      type: dict
-      required: true
     protocol:
       description: The protocol of hosts that have none of their own.
       type: str
@@ -34,6 +30,7 @@ DOCUMENTATION:
       description: The context path of hosts that have none of their own. May be empty.
       type: str
       required: true
+  extends_documentation_fragment: atlasdb.timelock.roles_only.hostvars
 EXAMPLES: |
   servers: "{{ groups['timelock_servers'] | atlasdb.timelock.server_urls(hostvars, 'https', 8421, '') }}"
 RETURN:

@@ -62,70 +62,10 @@ options:
       - The result of the handover's read-back, with the C(run_id) and C(epoch) of this run. Required to switch the
         staged file in. Any other value is refused with C(proof-missing).
     type: dict
-  config_root:
-    description:
-      - The location of the AtlasDB block in O(path), such as V(/atlasdb) or V(install.atlas).
-      - By default the module searches for the block, and refuses if it finds two candidates.
-    type: str
-  runtime_config_root:
-    description:
-      - The location of the runtime block. By default the module searches for it. If the block named here does not
-        exist, it is created.
-    type: str
-  atlasdb_version:
-    description:
-      - The version of the service's AtlasDB client. It decides which block gets the TimeLock settings. By default it is
-        read from the names of the libraries, but only for a service in the SLS layout.
-    type: str
-  timelock:
-    description: The TimeLock settings to write into the configuration.
-    type: dict
-    suboptions:
-      servers:
-        description: The base URLs of all servers.
-        type: list
-        elements: str
-        required: true
-      ssl:
-        description:
-          - The value of C(sslConfiguration) in the configuration. The paths are on the node. An AtlasDB client does not
-            start without a trust store, even with C(http).
-        type: dict
-        required: true
-        suboptions:
-          trustStorePath:
-            description: The trust store on the node. Without it the plan is refused with C(config-tls-missing).
-            type: str
-          trustStoreType:
-            description: The type of the trust store, as the AtlasDB client names it.
-            type: str
-          keyStorePath:
-            description: The key store on the node, for a client certificate.
-            type: str
-          keyStorePassword:
-            description: The password of the key store.
-            type: str
-          keyStoreType:
-            description: The type of the key store, as the AtlasDB client names it.
-            type: str
-          keyStoreKeyAlias:
-            description: The alias of the key to use from the key store.
-            type: str
-  epoch:
-    description: The epoch with which this run took the service's lock. A node refuses an epoch lower than one it has
-      already accepted.
-    type: int
-    required: true
-  run_id:
-    description: The ID of the run that holds the service's lock.
-    type: str
-    required: true
-  operator:
-    description: The name of the person who started the run. The held file shows this name.
-    type: str
-    required: true
 extends_documentation_fragment:
   - atlasdb.timelock.client_config
+  - atlasdb.timelock.node.names
+  - atlasdb.timelock.node.run
 attributes:
   action:
     description: Has an action plugin. The controller computes the file, and modules on the node put it in place.

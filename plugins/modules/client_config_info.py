@@ -28,17 +28,6 @@ options:
     type: list
     elements: path
     default: []
-  config_root:
-    description:
-      - The location of the AtlasDB block in O(path), such as V(/atlasdb) or V(install.atlas).
-      - By default the module searches for the block, and reports a problem if it finds two candidates.
-    type: str
-  runtime_config_root:
-    description: The location of the runtime block. By default the module searches for it.
-    type: str
-  atlasdb_version:
-    description: The version of the service's AtlasDB client. By default it is read from the names of the libraries.
-    type: str
   reverse:
     description:
       - Whether to compute RV(planned) for a rollback, from O(timelock) back to the node's former embedded
@@ -73,42 +62,9 @@ options:
     description: Why the node cannot try TimeLock now. With a reason, O(reach) only reads the stores.
     type: str
     version_added: 0.3.0
-  timelock:
-    description: The TimeLock settings to compute a configuration for. If omitted, no configuration is computed.
-    type: dict
-    suboptions:
-      servers:
-        description: The base URLs of all servers.
-        type: list
-        elements: str
-        required: true
-      ssl:
-        description:
-          - The value of C(sslConfiguration) in the configuration. The paths are on the node. An AtlasDB client does not
-            start without a trust store, even with C(http).
-        type: dict
-        required: true
-        suboptions:
-          trustStorePath:
-            description: The trust store on the node. Without it the plan is refused with C(config-tls-missing).
-            type: str
-          trustStoreType:
-            description: The type of the trust store, as the AtlasDB client names it.
-            type: str
-          keyStorePath:
-            description: The key store on the node, for a client certificate.
-            type: str
-          keyStorePassword:
-            description: The password of the key store.
-            type: str
-          keyStoreType:
-            description: The type of the key store, as the AtlasDB client names it.
-            type: str
-          keyStoreKeyAlias:
-            description: The alias of the key to use from the key store.
-            type: str
 extends_documentation_fragment:
   - atlasdb.timelock.client_config
+  - atlasdb.timelock.node.names
 attributes:
   action:
     description: Has an action plugin. One module runs on the node, and the controller parses the files.

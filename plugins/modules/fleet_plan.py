@@ -16,6 +16,7 @@ description:
   - Does not fail if a service is refused. See RV(refused).
 extends_documentation_fragment:
   - atlasdb.timelock.timelock
+  - atlasdb.timelock.kvs.stores
   - atlasdb.timelock.attributes
 options:
   nodes:
@@ -24,148 +25,6 @@ options:
     type: list
     elements: dict
     required: true
-  stores:
-    description:
-      - The store of each service, as the filter P(atlasdb.timelock.fleet_stores#filter) gives them.
-    type: list
-    elements: dict
-    required: true
-    suboptions:
-      service:
-        description: Name of the service.
-        type: str
-        required: true
-      kvs:
-        description: As O(atlasdb.timelock.timestamp_info#module:kvs).
-        type: dict
-        required: true
-        suboptions:
-          type:
-            description:
-              - The type of the store. V(oracle) is not supported yet, and is refused with C(config-store-unsupported).
-            type: str
-            choices: [postgres, oracle, cassandra]
-            required: true
-          hosts:
-            description:
-              - The hosts of the store. For PostgreSQL, each is V(host), V(host:port) or V([v6]:port). If there are
-                several, the primary is used. For Cassandra, list some hosts of the datacentre that should answer.
-            type: list
-            elements: str
-            required: true
-          port:
-            description: The port. By default 5432 for PostgreSQL, and for Cassandra 9042, the port of CQL.
-            type: int
-          user:
-            description:
-              - The login. Use the service's own, since it owns the timestamp table, and its search path decides which
-                table is meant.
-            type: str
-          password:
-            description: The login's password.
-            type: str
-          service_login:
-            description: The login that the service itself has on Cassandra, where the collection uses another one.
-            type: dict
-            suboptions:
-              username:
-                description: The login.
-                type: str
-                required: true
-              password:
-                description: The password of the login.
-                type: str
-                required: true
-          service_user:
-            description:
-              - The login with which the service itself connects to PostgreSQL, if O(stores[].kvs.user) is another one.
-            type: str
-          database:
-            description: The database, for PostgreSQL and Oracle.
-            type: str
-          keyspace:
-            description: The keyspace, for Cassandra. The name is case-sensitive.
-            type: str
-          thrift_port:
-            description: The port that AtlasDB's own connections to Cassandra go to, by default 9160.
-            type: int
-          search_path:
-            description:
-              - The search path that the service sets for its connections to PostgreSQL (C(currentSchema)). If omitted,
-                the settings of the server, the database and the login apply.
-            type: str
-          table_prefix:
-            description: The prefix of the names of AtlasDB's tables (C(ddl.tablePrefix)).
-            type: str
-            default: ""
-          tls:
-            description:
-              - Whether to encrypt the connection to Cassandra. With O(stores[].kvs.ca_path) or
-                O(stores[].kvs.client_cert) it is encrypted anyway. PostgreSQL uses only those two options, and ignores
-                this one.
-            type: bool
-            default: false
-          ca_path:
-            description:
-              - A PEM file with the authorities that may issue the server's certificate.
-              - Without this file, the connection to PostgreSQL is encrypted if the server offers that, but the server
-                is not verified. An encrypted connection to Cassandra is verified by the system's own authorities.
-            type: path
-          client_cert:
-            description: A PEM file with the certificate to show to the server.
-            type: path
-          client_key:
-            description: A PEM file with the key of O(stores[].kvs.client_cert). By default the same file.
-            type: path
-          sslmode:
-            description: The SSL mode with which the service itself verifies PostgreSQL, as its driver names it.
-            type: str
-            choices: [disable, allow, prefer, require, verify-ca, verify-full]
-          verify_names:
-            description: Whether the certificate of a host of Cassandra must name the host. By default it must.
-            type: bool
-          validate_certs:
-            description: Whether the server's certificate and name are checked.
-            type: bool
-            default: true
-      new_login:
-        description: The login that replaces the service's own login. The old login is then shut out.
-        type: dict
-        suboptions:
-          username:
-            description: The login.
-            type: str
-            required: true
-          password:
-            description: The password of the login. The plan uses it to test the login.
-            type: str
-            required: true
-      ignore_sessions:
-        description: The sessions at this store to ignore, because they are not AtlasDB clients.
-        type: list
-        elements: dict
-        default: []
-        suboptions:
-          user:
-            description: The login.
-            type: str
-            required: true
-          application:
-            description: The application name of the session.
-            type: str
-            required: true
-      known_clients:
-        description: The addresses and networks of this store's clients that belong to no service.
-        type: list
-        elements: str
-        default: []
-      poolers:
-        description: The poolers that lead to this PostgreSQL database, each as C(host:port). Each is asked for its
-          clients, also if no node uses it.
-        type: list
-        elements: str
-        default: []
-        version_added: 0.4.0
   playing:
     description: The names of the hosts that take part in this run. A service is refused if only some of its nodes take
       part.
@@ -273,8 +132,6 @@ requirements:
 seealso:
   - module: atlasdb.timelock.client_config_info
   - module: atlasdb.timelock.handover_check
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 """
 
 EXAMPLES = r"""

@@ -205,18 +205,10 @@ options:
     default: []
 extends_documentation_fragment:
   - atlasdb.timelock.attributes
-attributes:
-  check_mode:
-    description: Nothing is written in any mode.
-    support: full
-  diff_mode:
-    description: Nothing is changed.
-    support: none
+  - atlasdb.timelock.attributes.read_only
 seealso:
   - module: atlasdb.timelock.fleet_plan
   - module: atlasdb.timelock.timestamp_invalidate
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 """
 
 EXAMPLES = r"""

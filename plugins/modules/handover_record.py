@@ -82,8 +82,6 @@ attributes:
     support: none
 seealso:
   - module: atlasdb.timelock.timestamp_info
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 """
 
 EXAMPLES = r"""

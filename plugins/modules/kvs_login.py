@@ -63,8 +63,6 @@ attributes:
 seealso:
   - module: atlasdb.timelock.kvs_sessions_info
   - module: atlasdb.timelock.handover_record
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 """
 
 EXAMPLES = r"""

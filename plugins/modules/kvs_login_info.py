@@ -45,14 +45,8 @@ options:
       network and files.
     type: int
     version_added: 0.4.0
-extends_documentation_fragment: atlasdb.timelock.roles_only
+extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.attributes.read_only]
 attributes:
-  check_mode:
-    description: The module only reads, in any mode.
-    support: full
-  diff_mode:
-    description: Nothing changes.
-    support: none
   platform:
     description: The supported platforms.
     platforms: posix

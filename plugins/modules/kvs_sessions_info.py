@@ -17,22 +17,6 @@ description:
     every connection counts as a session. Otherwise there is no proof.
   - PostgreSQL always shows the sessions of other roles, but their addresses only to a login with C(pg_read_all_stats).
 options:
-  ignore_sessions:
-    description:
-      - The sessions to ignore because they are not AtlasDB clients, such as monitoring. Both the user and the
-        application name must match.
-    type: list
-    elements: dict
-    default: []
-    suboptions:
-      user:
-        description: The login of the session.
-        type: str
-        required: true
-      application:
-        description: The application name of the session.
-        type: str
-        required: true
   host_looks:
     description:
       - The result of M(atlasdb.timelock.kvs_sockets_info) for each host of the store, from the filter
@@ -91,18 +75,11 @@ options:
 extends_documentation_fragment:
   - atlasdb.timelock.kvs
   - atlasdb.timelock.attributes
-attributes:
-  check_mode:
-    description: Nothing is written in any mode.
-    support: full
-  diff_mode:
-    description: Nothing is changed, so there is no difference to show.
-    support: none
+  - atlasdb.timelock.attributes.read_only
+  - atlasdb.timelock.kvs.ignore_sessions
 seealso:
   - module: atlasdb.timelock.kvs_sockets_info
   - module: atlasdb.timelock.node_offline
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 """
 
 EXAMPLES = r"""

@@ -49,16 +49,11 @@ options:
     type: bool
     default: false
     version_added: 0.3.0
+extends_documentation_fragment: atlasdb.timelock.attributes.read_only
 attributes:
   action:
     description: Has an action plugin. One module runs on the host, and the controller adds the time to its result.
     support: full
-  check_mode:
-    description: The module only reads, in any mode.
-    support: full
-  diff_mode:
-    description: Nothing changes.
-    support: none
   platform:
     description: The supported platforms. The host needs Linux.
     platforms: posix

@@ -18,14 +18,8 @@ options:
     type: list
     elements: str
     required: true
-extends_documentation_fragment: [atlasdb.timelock.attributes, atlasdb.timelock.roles_only]
-attributes:
-  check_mode:
-    description: Shows the same lines.
-    support: full
-  diff_mode:
-    description: Nothing is changed.
-    support: none
+extends_documentation_fragment:
+  [atlasdb.timelock.attributes, atlasdb.timelock.roles_only, atlasdb.timelock.attributes.read_only]
 """
 
 EXAMPLES = r"""

@@ -15,9 +15,8 @@ description:
   - A fast-forward only ever moves a namespace up, and cannot be undone.
   - TimeLock creates a namespace on the first request for it, so a mistyped O(namespace) is created.
   - If a response is lost, the request is retried. A repeated fast-forward does no harm.
-  - The action plugin runs in the controller's own process. If the task is delegated to another host, it runs there as a
-    module.
-extends_documentation_fragment: atlasdb.timelock.timelock
+extends_documentation_fragment:
+  [atlasdb.timelock.timelock, atlasdb.timelock.attributes, atlasdb.timelock.timelock.proof]
 options:
   namespace:
     description:
@@ -32,23 +31,6 @@ options:
         namespace.
     type: str
     required: true
-  service:
-    description:
-      - The service that RV(timelock_proof) is for.
-    type: str
-  run_id:
-    description:
-      - The run that RV(timelock_proof) is for.
-    type: str
-  epoch:
-    description:
-      - The epoch of that run's lock.
-    type: int
-  kvs_identity:
-    description:
-      - The identity of the store that O(timestamp) was read from, as
-        M(atlasdb.timelock.timestamp_info) returns it.
-    type: dict
 attributes:
   check_mode:
     description:
@@ -61,8 +43,6 @@ attributes:
 seealso:
   - module: atlasdb.timelock.timelock_info
   - module: atlasdb.timelock.timestamp_invalidate
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 """
 
 EXAMPLES = r"""

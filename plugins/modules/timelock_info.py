@@ -16,9 +16,8 @@ description:
   - Also fails if a single server is not TimeLock, or its certificate is refused. This does not apply with
     O(fresh_timestamp), which proves that the other servers suffice. A server that does not answer is reported in
     RV(nodes).
-  - The action plugin runs in the controller's own process. If the task is delegated to another host, it runs there as a
-    module.
-extends_documentation_fragment: atlasdb.timelock.timelock
+extends_documentation_fragment:
+  [atlasdb.timelock.timelock, atlasdb.timelock.attributes, atlasdb.timelock.timelock.proof]
 options:
   namespace:
     description:
@@ -59,20 +58,6 @@ options:
     description: Seconds to watch a namespace that should advance.
     type: float
     default: 15
-  service:
-    description:
-      - The service that the proof is for. Set this option, O(run_id), O(epoch) and O(kvs_identity) together, or none of
-        them.
-    type: str
-  run_id:
-    description: The run that takes the proof.
-    type: str
-  epoch:
-    description: The epoch of the run's lock.
-    type: int
-  kvs_identity:
-    description: The C(identity) of the service's store, as M(atlasdb.timelock.timestamp_info) returns it.
-    type: dict
 attributes:
   check_mode:
     description: Sends no request that creates a namespace.
@@ -82,8 +67,6 @@ attributes:
     support: none
 seealso:
   - module: atlasdb.timelock.timelock_fast_forward
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 """
 
 EXAMPLES = r"""

@@ -71,14 +71,8 @@ options:
     description: A timestamp that the cluster has issued, in decimal digits.
     type: str
     default: "0"
-extends_documentation_fragment: [atlasdb.timelock.attributes, atlasdb.timelock.roles_only]
-attributes:
-  check_mode:
-    description: Nothing is written in any mode.
-    support: full
-  diff_mode:
-    description: Nothing is changed.
-    support: none
+extends_documentation_fragment:
+  [atlasdb.timelock.attributes, atlasdb.timelock.roles_only, atlasdb.timelock.attributes.read_only]
 seealso:
   - module: atlasdb.timelock.timelock_server_plan
 """

@@ -46,14 +46,7 @@ options:
     description: Java's folder. By default the module tries C(JAVA_HOME), C(java) on the path, and the folders in
       C(/usr/lib/jvm).
     type: path
-extends_documentation_fragment: atlasdb.timelock.roles_only
-attributes:
-  check_mode:
-    description: The module only reads, in any mode.
-    support: full
-  diff_mode:
-    description: Nothing is changed.
-    support: none
+extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.attributes.read_only]
 seealso:
   - module: atlasdb.timelock.timelock_server_plan
 """

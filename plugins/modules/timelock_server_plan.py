@@ -100,14 +100,8 @@ options:
     type: list
     elements: str
     default: []
-extends_documentation_fragment: [atlasdb.timelock.attributes, atlasdb.timelock.roles_only]
-attributes:
-  check_mode:
-    description: Nothing is written in any mode.
-    support: full
-  diff_mode:
-    description: Nothing is changed.
-    support: none
+extends_documentation_fragment:
+  [atlasdb.timelock.attributes, atlasdb.timelock.roles_only, atlasdb.timelock.attributes.read_only]
 seealso:
   - module: atlasdb.timelock.timelock_server_info
 """

@@ -46,18 +46,10 @@ options:
 extends_documentation_fragment:
   - atlasdb.timelock.kvs
   - atlasdb.timelock.attributes
-attributes:
-  check_mode:
-    description: Nothing is changed in any mode.
-    support: full
-  diff_mode:
-    description: Nothing is changed, so there is no difference to show.
-    support: none
+  - atlasdb.timelock.attributes.read_only
 seealso:
   - module: atlasdb.timelock.timestamp_invalidate
   - module: atlasdb.timelock.timestamp_restore
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 """
 
 EXAMPLES = r"""

@@ -63,8 +63,6 @@ attributes:
 seealso:
   - module: atlasdb.timelock.timelock_fast_forward
   - module: atlasdb.timelock.timestamp_restore
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 """
 
 EXAMPLES = r"""

@@ -66,8 +66,6 @@ attributes:
     support: full
 seealso:
   - module: atlasdb.timelock.timestamp_invalidate
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 """
 
 EXAMPLES = r"""

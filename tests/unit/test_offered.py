@@ -11,6 +11,7 @@ from __future__ import annotations
 import ast
 import functools
 import json
+import runpy
 from pathlib import Path
 
 import pytest
@@ -27,7 +28,7 @@ RELEASED = {
 def offered(root: Path) -> dict:
     """Everything that somebody may have written down in an inventory, a playbook or a program, by kind and name."""
     plugins = root / "plugins"
-    documents = {path.stem: _constants(path) for path in (plugins / "doc_fragments").glob("*.py")}
+    documents = {path.stem: _parts(path) for path in (plugins / "doc_fragments").glob("*.py")}
     return {
         "playbooks": _names(root / "playbooks", "yml"),
         "filters": _names(plugins / "filter", "yml"),
@@ -40,6 +41,10 @@ def offered(root: Path) -> dict:
 
 def _names(folder: Path, suffix: str) -> list[str]:
     return sorted(path.stem for path in folder.glob(f"*.{suffix}") if path.stem != "__init__")
+
+
+def _parts(fragment: Path) -> dict:
+    return vars(runpy.run_path(str(fragment))["ModuleDocFragment"])
 
 
 def _constants(path: Path) -> dict:
