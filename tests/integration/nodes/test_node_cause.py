@@ -14,19 +14,22 @@ import time
 
 import pytest
 
-from nodes.test_node_modules import done, make, problems_of, refused
+from nodes.test_node_modules import done, make, problems_of, refused, soon_gone
 from nodes.test_node_start import before_start, held
 from support import mounts
 from support.node_parts.host import wait_for
+from support.node_parts.in_process import Clock
 
-__all__ = ["make"]
+__all__ = ["make", "soon_gone"]
+
+pytestmark = pytest.mark.usefixtures("soon_gone")
 
 OLD = "ERROR of yesterday\nINFO also of yesterday\n"
 DAY = 86400
 
 
 def failing(host, script: str, log) -> dict:
-    start = {"start_command": shlex.join(["/bin/sh", "-c", f"cd {log.parent}; {script}; exit 3"]), "start_timeout": 1}
+    start = {"start_command": shlex.join(["/bin/sh", "-c", f"cd {log.parent}; {script}; exit 3"])}
     return refused(host.online("timelock", service=start, log_path=str(log.parent)), "node-unhealthy")
 
 
@@ -122,10 +125,12 @@ def test_a_command_that_cannot_be_run_and_a_port_that_is_taken_have_their_own_re
     host = make().up()
     assert "stop command" in refused(host.offline(service={"stop_command": "/no/stop"}), "node-still-running")["do"]
     held(host)
-    start = {"start_command": "/bin/sh -c no-such-java", "start_timeout": 1}
+    start = {"start_command": "/bin/sh -c no-such-java"}
     result = refused(host.online("timelock", service=start), "node-unhealthy")
     assert "it has no process: exit status 127: " in result["found"] and "start command" in result["do"]
-    start["start_command"] = shlex.join(["/bin/sh", "-c", f"echo $$ >{host.pid_file}; exec sleep 30"])
+    script = f"echo $$ >{host.pid_file}; touch {host.folder}/begun; exec sleep 900"
+    start = {"start_command": shlex.join(["/bin/sh", "-c", script]), "start_timeout": 1, "health_url": ""}
+    clock = Clock((host.folder / "begun").exists)
     with socket.create_server(("127.0.0.1", host.port)):
-        result = refused(host.online("timelock", service={**start, "health_url": ""}), "node-unhealthy")
+        result = refused(host.online("timelock", service=start, clock=clock), "node-unhealthy")
     assert "Another process has that port" in result["do"]

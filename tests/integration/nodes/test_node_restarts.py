@@ -10,17 +10,20 @@ import contextlib
 import os
 import shlex
 import signal
+import socket
 import subprocess
 import sys
 import time
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node import online
 
-from nodes.test_node_modules import done, make, refused
+from nodes.test_node_modules import done, make, refused, soon_gone
 from nodes.test_node_start import held
 from support.node_parts.host import HANDOVER, PARTS, Host, wait_for
+from support.node_parts.in_process import PATIENCE
 
-__all__ = ["make"]
+__all__ = ["make", "soon_gone"]
 
 
 @contextlib.contextmanager
@@ -50,9 +53,9 @@ def supervised(host: Host, pause: float):
     """As under runit with sv term: the service is started again whenever it ends. Yields the modules' options."""
     tell = f"echo $! >{host.pid_file}.next; mv {host.pid_file}.next {host.pid_file}"
     with shell(f"while :; do {slow_service(host)} & {tell}; wait; sleep {pause}; done"):
-        assert wait_for(host.is_serving, 30)
+        assert wait_for(host.is_serving)
         host.stage()
-        yield {"service": {"start_command": "/bin/true", "stop_timeout": 60, "start_timeout": 60}}
+        yield {"service": {"start_command": "/bin/true"}}
 
 
 def test_a_node_that_is_started_again_after_every_stop_is_called_that_and_is_put_back(make):
@@ -62,7 +65,7 @@ def test_a_node_that_is_started_again_after_every_stop_is_called_that_and_is_put
     (host.folder / "relay").write_text(
         f"{script}\necho $$ >{host.pid_file}.$$; mv {host.pid_file}.$$ {host.pid_file}\nwhile :; do sleep 0.05; done\n"
     )
-    service = {"service": {"ports": [], "health_url": "", "start_command": "/bin/true", "stop_timeout": 60}}
+    service = {"service": {"ports": [], "health_url": "", "start_command": "/bin/true"}}
     with shell(f"exec /bin/sh {host.folder}/relay {host.config}"):
         assert wait_for(host.pid_file.exists)
         result = refused(host.offline(**service), "node-still-running")
@@ -79,10 +82,10 @@ def test_a_node_under_a_supervisor_serves_with_a_process_that_began_after_it_got
     host = make()
     with supervised(host, 0.5) as options:
         done(host.offline(**options))
-        assert wait_for(lambda: host.info()["restarted_while_held"], 30)
+        assert wait_for(lambda: host.info()["restarted_while_held"])
         again = done(host.offline(**options))
         assert "although the node was held" in again["noticed"][0]
-        assert wait_for(lambda: host.info()["restarted_while_held"], 30)
+        assert wait_for(lambda: host.info()["restarted_while_held"])
         stray = host.pid()
         assert done(host.online(state, check=True, **options))["changed"] and host.pid() == stray
         up = done(host.online(state, **options))
@@ -98,7 +101,7 @@ def unseen(host: Host) -> str:
 
 
 @pytest.mark.parametrize("shows", ["before the start", "during the start"])
-def test_a_process_that_began_unseen_while_the_node_was_held_is_ended_and_the_node_is_started(make, shows):
+def test_a_process_that_began_unseen_while_the_node_was_held_is_ended_and_the_node_is_started(make, soon_gone, shows):
     host = held(make())
     time.sleep(0.3)  # a start at the very moment of the hold would count as before it
     with shell(unseen(host)) as stray:
@@ -108,7 +111,7 @@ def test_a_process_that_began_unseen_while_the_node_was_held_is_ended_and_the_no
         start += f"; until [ $(cat {host.pid_file}) = {stray.pid} ]; do sleep 0.05; done"
         if shows == "before the start":
             (host.folder / "go").touch()
-            assert wait_for(host.is_serving, 30)
+            assert wait_for(host.is_serving)
         up = done(host.online("timelock", service={"start_command": shlex.join(["/bin/sh", "-c", start])}))
         assert up["started"] and host.is_serving() and stray.poll() == -signal.SIGTERM
         assert f"it has started process {stray.pid}" in str(up["warnings"])
@@ -121,27 +124,37 @@ def test_a_process_that_began_unseen_before_the_hold_never_passes_for_a_new_one(
         done(host.offline())
         done(host.online("timelock", start=False))
         (host.folder / "go").touch()
-        assert wait_for(host.is_serving, 30)
+        assert wait_for(host.is_serving)
         result = refused(host.online("timelock"), "node-still-running")
         assert f"Process {old.pid} of orders is older than its configuration" in result["found"]
 
 
-def test_a_node_that_a_watchdog_has_started_with_its_new_file_serves_and_is_started_if_that_process_ends(make):
+def test_a_node_that_a_watchdog_has_started_with_its_new_file_serves_and_is_started_if_that_process_ends(make, soon_gone):
     host = held(make())
     done(host.online("timelock", start=False))
     up = done(host.up().online("timelock"))
     assert not up["started"] and not up["changed"] and not up.get("warnings")
     host.down()
-    with shell(f"echo $$ >{host.pid_file}; exec sleep 1", cwd=host.folder):
+    with shell(f"echo $$ >{host.pid_file}; exec sleep 900", cwd=host.folder):
         assert wait_for(lambda: host.info()["process"]["running"])
-        up = done(host.begin("node_online", state="timelock", handover=HANDOVER).result())
+        with socket.create_server(("127.0.0.1", host.port)) as health:
+            module = host.begin("node_online", state="timelock", handover=HANDOVER)
+            health.settimeout(PATIENCE)
+            health.accept()[0].close()  # the module has seen the process
+    up = done(module.result())
     assert up["started"] and host.is_serving()
 
 
-def test_a_node_that_fails_again_and_again_under_a_supervisor_has_its_cause_and_is_called_restarted(make):
+def test_a_node_that_fails_again_and_again_under_a_supervisor_has_its_cause_and_is_called_restarted(
+    make, soon_gone, monkeypatch
+):
     host = held(make())
     log = host.folder / "var/log/orders.log"
-    loop = f"for try in 1 2 3; do sleep 0.6 & echo $! >{host.pid_file}; wait; echo FATAL no route >>{log}; done"
+    # Each process ends when it has been seen: asked twice for its health, with a look in between.
+    monkeypatch.setattr(online, "_LOOK_SECONDS", 0)
+    code = f"import socket; s = socket.create_server(('127.0.0.1', {host.port})); s.accept(); s.accept()"
+    one = shlex.join([sys.executable, "-S", "-E", "-c", code])
+    loop = f"for try in 1 2 3; do {one} & echo $! >{host.pid_file}; wait; echo FATAL no route >>{log}; done"
     start = {"start_command": shlex.join(["/bin/sh", "-c", loop])}
     result = refused(host.online("timelock", service=start, log_path=str(log)), "node-unhealthy")
     assert "it has no process: FATAL no route. Something restarts it" in result["found"]

@@ -11,10 +11,11 @@ from pathlib import Path
 
 import pytest
 
-from nodes.test_node_modules import done, make, refused
+from nodes.test_node_modules import done, make, refused, soon_gone
 from support.node_parts.host import Host, wait_for
+from support.node_parts.in_process import Clock
 
-__all__ = ["make"]
+__all__ = ["make", "soon_gone"]
 
 
 def before_start(host: Host, lines: str) -> None:
@@ -29,6 +30,7 @@ def held(host: Host) -> Host:
     return host
 
 
+@pytest.mark.usefixtures("soon_gone")
 @pytest.mark.parametrize("state", ["timelock", "embedded"])
 def test_a_failed_start_is_told_with_what_its_script_printed_and_what_was_logged_since(make, monkeypatch, state):
     monkeypatch.setenv("ORDERS_LICENCE", "of-the-environment")
@@ -42,7 +44,7 @@ def test_a_failed_start_is_told_with_what_its_script_printed_and_what_was_logged
     assert "of-the-" not in result["msg"]
 
 
-def test_a_log_that_the_inventory_names_is_read_from_its_beginning_if_the_start_has_emptied_it(make, tmp_path):
+def test_a_log_that_the_inventory_names_is_read_from_its_beginning_if_the_start_has_emptied_it(make, soon_gone, tmp_path):
     host, log = held(make()), tmp_path / "orders.out"
     log.write_text("of last week\n")
     start = {"start_command": f"/bin/sh -c 'echo the trust store is not there >{log}'"}
@@ -58,14 +60,14 @@ def test_a_service_that_keeps_the_output_of_its_start_can_write_to_it_for_ever_a
         done(host.online("timelock"))
     finally:
         go.touch()
-    assert wait_for(ended.exists, 60)
+    assert wait_for(ended.exists)
 
 
 def test_a_start_command_that_hangs_is_ended_so_that_the_node_can_be_given_another_file(make, tmp_path):
     host = held(make())
-    script = f"echo $$ >{tmp_path}/hangs; echo waiting for the mount; sleep 60"
+    script = f"echo $$ >{tmp_path}/hangs; echo waiting for the mount; touch {tmp_path}/begun; sleep 900"
     start = {"start_command": shlex.join(["/bin/sh", "-c", script]), "start_timeout": 2}
-    result = refused(host.online("timelock", service=start), "node-unhealthy")
+    result = refused(host.online("timelock", service=start, clock=Clock((tmp_path / "begun").exists)), "node-unhealthy")
     assert "it has not ended. The start command printed: [waiting for the mount]." in result["found"]
     assert not Path("/proc", (tmp_path / "hangs").read_text().strip()).exists()
     done(host.offline(lock_timeout=5))
@@ -77,7 +79,9 @@ def rendering(host: Host, content: bytes) -> None:
 
 
 @pytest.mark.parametrize("serves", [True, False])
-def test_a_start_that_undoes_the_new_file_is_called_that_and_the_node_is_down_with_the_new_file(make, serves):
+def test_a_start_that_undoes_the_new_file_is_called_that_and_the_node_is_down_with_the_new_file(make, request, serves):
+    if not serves:
+        request.getfixturevalue("soon_gone")
     host = held(make("sls"))
     rendering(host, host.old if serves else host.old.replace(b"atlasdb", b"broken"))
     result = refused(host.online("timelock"), "config-rewritten")

@@ -20,7 +20,8 @@ import sys
 import time
 from pathlib import Path
 
-from support.node_parts.in_process import Fault, Running, begin
+from lab import processes
+from support.node_parts.in_process import PATIENCE, Clock, Fault, Running, begin
 
 PASSING = ("since", "seen", "hold_sha256", "boot_id", "ticks", "held_ticks", "log_marks")
 PARTS = Path(__file__).parent
@@ -64,7 +65,7 @@ class Host:
     def service(self) -> dict:
         common = {
             "manager": self.manager, "ports": [self.port], "health_url": f"http://127.0.0.1:{self.port}/health",
-            "stop_timeout": 10, "start_timeout": 10,
+            "stop_timeout": PATIENCE, "start_timeout": PATIENCE,
         }  # fmt: skip
         if self.manager == "command":
             parts = (sys.executable, "-S", "-E", PARTS / "service.py", self.config, self.pid_file)
@@ -74,14 +75,16 @@ class Host:
             return {**common, "unit": "orders", **commands}
         return {**common, "unit": str(self.folder) if self.manager == "sls" else "orders"}
 
-    def begin(self, module: str, fault: Fault | None = None, check: bool = False, **options) -> Running:
+    def begin(
+        self, module: str, fault: Fault | None = None, check: bool = False, clock: Clock | None = None, **options
+    ) -> Running:
         run = {} if module == "node_info" else RUN
         service = {**self.service, **options.pop("service", {})}
         given = {"path": str(self.config), "service_name": "orders", "service": service, **run, **options}
         before = os.environ["PATH"]
         os.environ["PATH"] = f"{self.folder / 'bin'}:{before}"
         try:
-            return begin(module, given, fault, check, str(self.folder / "units"))
+            return begin(module, given, fault, check, str(self.folder / "units"), clock)
         finally:
             os.environ["PATH"] = before
 
@@ -129,7 +132,7 @@ class Host:
         return self
 
     def is_serving(self) -> bool:
-        with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", self.port), timeout=1) as client:
+        with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", self.port), PATIENCE) as client:
             client.sendall(b"GET / HTTP/1.0\r\n\r\n")
             return b"200" in client.recv(100)
         return False
@@ -178,15 +181,17 @@ class Host:
             shutil.copytree(self.folder / "saved" / name, self.folder / name)
 
     def down(self) -> None:
-        """End what the test left running."""
+        """End what the test left running, and wait until it is gone."""
         with contextlib.suppress(OSError, ValueError):
-            os.kill(self.pid(), signal.SIGKILL)
+            if process := processes.identify(self.pid()):
+                processes.send(process, signal.SIGKILL)
+                processes.wait_gone([process], PATIENCE)
 
 
-def wait_for(condition, seconds: float = 5) -> bool:
+def wait_for(condition, seconds: float = PATIENCE) -> bool:
     deadline = time.monotonic() + seconds
-    while time.monotonic() < deadline:
-        if condition():
-            return True
+    while not condition():
+        if time.monotonic() > deadline:
+            return False
         time.sleep(0.01)
-    return False
+    return True

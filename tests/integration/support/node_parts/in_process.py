@@ -10,9 +10,12 @@ import contextlib
 import errno
 import importlib
 import json
+import math
 import os
 import signal
 import sys
+import time
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import BinaryIO
 
@@ -24,6 +27,8 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers imp
 
 MODULES = "ansible_collections.atlasdb.timelock.plugins.modules"
 EFFECTS = ("create", "fill", "adopt", "flush", "rename", "remove", "make_folder", "remove_folder", "flush_folder")
+PATIENCE = 120
+"""Seconds for what is to succeed. A busy machine needs many, and an idle one does not wait for them."""
 
 
 @dataclass(frozen=True)
@@ -33,6 +38,31 @@ class Fault:
 
     at: int
     how: str
+
+
+@dataclass
+class Clock:
+    """The time of a stop or a start, for a test in which a short timeout is to run out, but not too early.
+
+    It stands until ``starts_when`` is true, and again once ``stops_at`` seconds have passed; for PATIENCE at most.
+    """
+
+    starts_when: Callable[[], object]
+    stops_at: float = math.inf
+    sleep = staticmethod(time.sleep)
+
+    def __post_init__(self):
+        self._made = time.monotonic()
+        self._started = None
+
+    def monotonic(self) -> float:
+        if time.monotonic() > self._made + PATIENCE:
+            return time.monotonic()
+        if self._started is None:
+            if not self.starts_when():
+                return self._made
+            self._started = time.monotonic()
+        return self._made + min(time.monotonic() - self._started, self.stops_at)
 
 
 class Running:
@@ -57,7 +87,10 @@ class Running:
         return {"failed": False, "killed": False, **told, "effects": effects}
 
 
-def begin(name: str, options: dict, fault: Fault | None = None, check: bool = False, units: str = "") -> Running:
+def begin(
+    name: str, options: dict, fault: Fault | None = None, check: bool = False, units: str = "",
+    clock: Clock | None = None,
+) -> Running:  # fmt: skip
     """Begin module ``name``; ``units`` stands for /etc/systemd/system."""
     answer, answer_writer = os.pipe()
     trace = os.fdopen(os.memfd_create("effects"), "w+b")
@@ -71,6 +104,7 @@ def begin(name: str, options: dict, fault: Fault | None = None, check: bool = Fa
             # Where other tests have imported the controller, a warning would go to its display, not into the result.
             _internal.is_controller = False
             systemd.UNIT_FOLDER = units
+            offline.time = online.time = clock or time
             _instrument(fault, 3)
             module = importlib.import_module(f"{MODULES}.{name}")
             with patch_module_args({**options, "_ansible_check_mode": check, "_ansible_remote_tmp": "/tmp"}):

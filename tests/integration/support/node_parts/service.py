@@ -7,18 +7,20 @@
 Its configuration has a block ``atlasdb``, or it does not start. Other keys: ``port``, where it answers 200;
 ``timelock``, a ``host:port`` to which it holds a connection; ``stubborn``, to survive SIGTERM; ``asked``, a file that
 it writes a line to for each SIGTERM that it survives; ``child``, to leave a process behind that survives it too;
-``late``, how many seconds after it serves it writes its pid file; ``listen``, its address; ``lives``, for how
-many seconds at most.
+``late``, a file: it writes its pid file only when it is asked for its health while that is there; ``listen``, its
+address; ``lives``, for how many seconds at most.
 """
 
 from __future__ import annotations
 
+import contextlib
 import os
 import signal
 import socket
 import sys
-import threading
 import time
+
+LIVES = 900
 
 
 def note(path: str) -> None:
@@ -42,7 +44,7 @@ def main() -> None:
         os.setsid()
         os.chdir("/")
         signal.signal(signal.SIGTERM, signal.SIG_IGN)
-        time.sleep(20)
+        time.sleep(LIVES)
         os._exit(0)
     if "stubborn" in config:
         signal.signal(signal.SIGTERM, signal.SIG_IGN)
@@ -53,16 +55,14 @@ def main() -> None:
         host, port = config["timelock"].split(":")
         timelock = socket.create_connection((host, int(port)))
         timelock.setblocking(False)
-    if "late" in config:
-        threading.Timer(float(config["late"]), tell, [pid_file]).start()
-    else:
+    if "late" not in config:
         tell(pid_file)
-    signal.alarm(int(config.get("lives", 60)))  # whatever becomes of the test
+    signal.alarm(int(config.get("lives", LIVES)))  # whatever becomes of the test
     while True:
-        client = server.accept()[0]
-        client.recv(1000)
-        client.sendall(b"HTTP/1.0 200 OK\r\n\r\nok")
-        client.close()
+        with server.accept()[0] as client, contextlib.suppress(ConnectionError):  # the client has given up
+            if b"/health" in client.recv(1000) and os.path.exists(config.get("late", "")):
+                tell(pid_file)
+            client.sendall(b"HTTP/1.0 200 OK\r\n\r\nok")
 
 
 main()
