@@ -129,7 +129,8 @@ def test_a_process_that_began_unseen_before_the_hold_never_passes_for_a_new_one(
         assert f"Process {old.pid} of orders is older than its configuration" in result["found"]
 
 
-def test_a_node_that_a_watchdog_has_started_with_its_new_file_serves_and_is_started_if_that_process_ends(make, soon_gone):
+@pytest.mark.usefixtures("soon_gone")
+def test_a_node_that_a_watchdog_has_started_with_its_new_file_serves_and_is_started_if_that_process_ends(make):
     host = held(make())
     done(host.online("timelock", start=False))
     up = done(host.up().online("timelock"))

@@ -44,7 +44,8 @@ def test_a_failed_start_is_told_with_what_its_script_printed_and_what_was_logged
     assert "of-the-" not in result["msg"]
 
 
-def test_a_log_that_the_inventory_names_is_read_from_its_beginning_if_the_start_has_emptied_it(make, soon_gone, tmp_path):
+@pytest.mark.usefixtures("soon_gone")
+def test_a_log_that_the_inventory_names_is_read_from_its_beginning_if_the_start_has_emptied_it(make, tmp_path):
     host, log = held(make()), tmp_path / "orders.out"
     log.write_text("of last week\n")
     start = {"start_command": f"/bin/sh -c 'echo the trust store is not there >{log}'"}
