@@ -37,9 +37,10 @@ chaos: ## migrations through random faults: COUNT services (2000), STORE=cassand
 hidden: ## migrations with a client that nobody knows of: COUNT services (100), STORE=cassandra
 	@$(ENTER) test && $(WITH_FLEETS) chaos.hidden --store $(STORE) $(if $(COUNT),--count $(COUNT))
 
-bench: ## what a migration costs beyond a bare restart: COUNT of each (20); writes docs/benchmarks.md; VIA=1: through a host
-	@$(ENTER) test && PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests" python -m bench $(if $(COUNT),--count $(COUNT)) \
-		$(if $(VIA),--via,--table docs/benchmarks.md)
+bench: ## migrations and a plan against a bare restart, ping and 0.3.0; writes docs/benchmarks.md; ONLY=quick|slow|wide|plan
+	@$(ENTER) test && PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests" python -m bench $(ONLY:%=--only %) $(COUNT:%=--count %) \
+		$(NODES:%=--nodes %) $(if $(NO_RELEASE),--no-release) $(if $(SSH),--ssh) $(if $(VIA),--via) \
+		$(if $(ONLY)$(NODES)$(NO_RELEASE)$(SSH)$(VIA),,--table docs/benchmarks.md)
 
 benchback: ## how long a rollback takes against a migration; writes docs/benchmarks.md
 	@$(ENTER) test && PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests" python -m bench.back \

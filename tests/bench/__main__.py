@@ -1,9 +1,9 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Migrations of a three-node service and bare stop-and-start playbooks of the same nodes, in turn.
+"""Migrations and plans of this checkout and of a release, beside a bare restart and a ping of the same nodes.
 
-usage: python -m bench [--count COUNT] [--services 1,10,100] [--slow COUNT] [--table FILE] [--via]
+usage: python -m bench [--only CASE] [--count COUNT] [--nodes NODES] [--no-release] [--ssh | --via] [--table FILE]
 """
 
 from __future__ import annotations
@@ -11,35 +11,43 @@ from __future__ import annotations
 import argparse
 import os
 import sys
-from functools import partial
 from pathlib import Path
 
-from bench import ssh, table
-from bench.rounds import Failed, in_turn, play_round, play_slow_round
+from bench import ssh
+from bench.cases import CASES, describe, render
+from bench.rounds import Round, new_bench
+from bench.table import write_section
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m bench", description=__doc__.partition("\n")[0])
-    parser.add_argument("--count", type=int, default=20, help="migrations for each size of inventory (20)")
-    parser.add_argument("--services", default="1,10,100", help="sizes of the inventory (1,10,100)")
-    parser.add_argument("--slow", type=int, default=3, help="migrations of nodes that take 10 s to start (3)")
+    parser.add_argument("--only", choices=CASES, help="one case alone")
+    parser.add_argument("--count", type=int, help="rounds of each case, in place of its own number")
+    parser.add_argument("--nodes", type=int, help="nodes of each case, in place of its own number")
+    parser.add_argument("--no-release", action="store_true", help="do not measure the release")
+    parser.add_argument("--ssh", action="store_true", help="reach the nodes by an SSH server on loopback")
+    parser.add_argument("--via", action="store_true", help="reach store and TimeLock through that server too")
     parser.add_argument("--table", type=Path, help="the page whose section gets the results")
-    parser.add_argument("--via", action="store_true", help="reach store and TimeLock through one of the hosts")
     options = parser.parse_args()
-    sizes = [int(size) for size in options.services.split(",")]
-    without = ssh.why_not()
+    by_ssh = options.ssh or options.via
+    if by_ssh and (without := ssh.why_not()):
+        parser.error(f"there can be no SSH server, since {without}")
     load = os.getloadavg()[0]
+    results: dict[str, list[Round]] = {name: [] for name in CASES if options.only in (None, name)}
     try:
-        results = in_turn(options.count, sizes, partial(play_round, via=options.via), table.line)
-        slow = in_turn(min(options.slow, options.count), [False, True], play_slow_round, table.slow_line)
-    except (Failed, RuntimeError) as error:
+        with new_bench(by_ssh, options.via, not options.no_release) as bench:
+            for name, rounds in results.items():
+                case = CASES[name]
+                for _round in range(options.count or case.rounds):
+                    rounds.append(case.play(bench, case.shape._replace(nodes=options.nodes or case.shape.nodes)))
+                    print(describe(name, rounds[-1]), flush=True)
+    except RuntimeError as error:
         print(error, file=sys.stderr)
         return 1
-    connection = f"local connections, since {without}" if without else "ssh to loopback"
-    whole = table.render(results, slow, connection, load)
+    whole = render(results, "ssh to loopback" if by_ssh else "local", load)
     print(whole)
     if options.table:
-        table.write_section(options.table, whole)
+        write_section(options.table, whole)
     return 0
 
 

@@ -14,11 +14,15 @@ import sys
 from pathlib import Path
 
 from bench import ssh
-from bench.observed import Figures
-from bench.rounds import Failed, in_turn, play_there_and_back
-from bench.table import SHORT, Budget, budgets, machine, percentile, write_section
+from bench.rounds import Round, Shape, new_bench
+from bench.table import Budget, budgets, machine, percentile, write_section
 
 LEAST = 5
+WAYS = {"checkout": "migrate", "reverse": "reverse"}
+
+SHORT = """
+**This was a short run**, of {count} rounds each. It shows that the bench works; it is no measurement.
+"""
 
 SECTION = """\
 ## A rollback
@@ -53,9 +57,13 @@ def main() -> int:
     starts = [float(seconds) for seconds in options.starts.split(",")]
     without = ssh.why_not()
     load = os.getloadavg()[0]
+    results: dict[float, list[Round]] = {start: [] for start in starts}
     try:
-        results = in_turn(options.count, starts, play_there_and_back, _line)
-    except (Failed, RuntimeError) as error:
+        with new_bench(by_ssh=not without) as bench:
+            for start in starts * options.count:
+                results[start].append(bench.there_and_back(Shape(3, start=start)))
+                print(_line(start, results[start][-1]), flush=True)
+    except RuntimeError as error:
         print(error, file=sys.stderr)
         return 1
     whole = SECTION.format(
@@ -72,24 +80,24 @@ def main() -> int:
     return 0
 
 
-def _line(start: float, found: dict[str, Figures]) -> str:
-    windows = ", ".join(f"{way}: window {each.window:.2f} s" for way, each in found.items())
+def _line(start: float, found: Round) -> str:
+    windows = ", ".join(f"{WAYS[way]}: window {each.seen.window:.2f} s" for way, each in found.items())
     return f"start {start:g} s: {windows}"
 
 
-def row(start: float, found: list[dict[str, Figures]]) -> str:
+def row(start: float, found: list[Round]) -> str:
     """Of rounds in which a node took so long to start."""
     cells = [
-        percentile([getattr(each[way], figure) for each in found], 0.5)
-        for way in ("migrate", "reverse")
+        percentile([getattr(each[way].seen, figure) for each in found], 0.5)
+        for way in WAYS
         for figure in ("outage", "window")
     ]
     seconds = " | ".join(f"{cell:.1f}" for cell in cells)
     return f"| {start:g} s | {len(found)} | {seconds} |"
 
 
-def _budget(start: float, found: list[dict[str, Figures]]) -> Budget:
-    ratio = percentile([each["reverse"].window / each["migrate"].window for each in found], 0.5)
+def _budget(start: float, found: list[Round]) -> Budget:
+    ratio = percentile([each["reverse"].seen.window / each["checkout"].seen.window for each in found], 0.5)
     return Budget(f"window of a rollback / of a migration, {start:g} s to start", ratio, 1.2)
 
 

@@ -4,7 +4,7 @@
 """What is seen of a service's nodes from outside while something stops and starts them.
 
 Each node's start script, and the shell by which Ansible does whatever it does there, are wrapped: every call leaves a
-line with its time. Whether a node serves is asked of the node itself, all the time. So a migration and a bare playbook
+line with its time. Whether a node serves is asked of the node itself. So a migration and a bare playbook
 are measured by one rule.
 """
 
@@ -88,7 +88,7 @@ class Observer:
     def __init__(self, service: Service, folder: Path):
         self._nodes = service.nodes
         self._folder = folder
-        self._served: dict[str, list[float]] = {}
+        self._served: dict[str, float] = {}
         self._watching = threading.Event()
 
     def wrap(self) -> dict[str, str]:
@@ -108,7 +108,7 @@ class Observer:
     @contextlib.contextmanager
     def watching(self) -> Iterator[None]:
         """What happens inside this block is what `timelines` tells."""
-        self._served = {node.name: [] for node in self._nodes}
+        self._served = {}
         self._watching.set()
         for node in self._nodes:
             self._calls(node).write_text("")
@@ -123,14 +123,11 @@ class Observer:
                 thread.join()
 
     def _watch(self, node: Node) -> None:
-        """Notes whenever the node serves after it did not; it may not, for a moment, while another is stopped."""
-        down = False
+        """Notes when the node first serves after its start. To ask it at other times would slow what is measured."""
         while self._watching.is_set():
-            if node.health() is not None:
-                down = True
-            elif down:
-                down = False
-                self._served[node.name].append(time.time())
+            if "start" in self._calls(node).read_text() and node.health() is None:
+                self._served[node.name] = time.time()
+                return
             time.sleep(POLL_SECONDS)
 
     def timelines(self) -> dict[str, Timeline]:
@@ -142,14 +139,13 @@ class Observer:
         for line in self._calls(node).read_text().splitlines():
             word, *times = line.split()
             calls[word].append([float(moment) for moment in times])
-        served = self._served[node.name]
+        served = self._served.get(node.name)
         if len(calls["stop"]) != 1 or len(calls["start"]) != 1:
             raise RuntimeError(f"{node.name} was not stopped and started once: {calls}")
         (stop,), (start,) = calls["stop"], calls["start"]
-        since_start = [moment for moment in served if moment > start[0]]
-        if not since_start or stop[1] > start[0]:
+        if served is None or stop[1] > start[0]:
             raise RuntimeError(f"{node.name} was not seen to stop, start and serve: {calls}, serves at {served}")
-        return Timeline(*stop, start[0], since_start[0], [call[0] for call in calls["execution"]])
+        return Timeline(*stop, start[0], served, [call[0] for call in calls["execution"]])
 
 
 def _write(path: Path, template: str, **places: object) -> None:

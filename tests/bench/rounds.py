@@ -1,8 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A round: a new service of a lab is stopped and started by a bare playbook, and then migrated; or is migrated and
-brought back.
+"""A round: new services of a lab are restarted by a bare playbook, pinged, planned, migrated or brought back.
 
 All by ansible-playbook as its user has it, and with the environment's own Python on the nodes: neither the tests'
 controller (lab.controller_python) nor the lab's hosts' Python (lab.host_python), which both do less than that.
@@ -11,158 +10,214 @@ controller (lab.controller_python) nor the lab's hosts' Python (lab.host_python)
 from __future__ import annotations
 
 import contextlib
+import itertools
+import json
+import resource
 import subprocess
 import sys
 import tempfile
-from collections.abc import Callable, Iterator
+import time
+from collections.abc import Iterator
+from dataclasses import dataclass, field
 from pathlib import Path
+from typing import NamedTuple
 
 import yaml
 
 from bench import ssh
 from bench.observed import Figures, Observer, figures
-from lab import inventory, playbooks
-from lab.lab import Lab, services_named
+from lab import inventory, playbooks, processes
+from lab.lab import END_GRACE_SECONDS, Lab, services_named
 from lab.layout import DEFAULT_VERSION
-from lab.service import Service
+from lab.service import Node, Service
 
 BARE = Path(__file__).with_name("bare.yml")
-NODES = 3
-ADDRESSES = [f"127.0.1.{number}" for number in range(1, NODES + 1)]
+PROGRAMS = Path(sys.executable).parent
+RELEASE = "92655015"
+FORKS = 5
+ADDRESSES = [f"127.0.1.{number}" for number in range(1, 4)]
+NODES_OF_A_PLANNED_SERVICE = 4
 TAIL_LINES = 40
-SLOW_SECONDS = 10
-"""How long a JVM takes to start."""
+
+_NUMBERS = itertools.count(1)
 
 
-class Failed(Exception):
-    """A playbook of the bench did not end well; with the end of its output."""
+class Shape(NamedTuple):
+    """How many nodes there are, and the seconds that each takes to stop and to start."""
+
+    nodes: int
+    stop: float = 0
+    start: float = 0
 
 
-def in_turn(count: int, cases: list, play: Callable, line: Callable[[object, dict[str, Figures]], str]) -> dict:
-    """So many rounds of each case, in turn, so that what else the machine does falls on all of them.
+class Measured(NamedTuple):
+    """The seconds of a command, by the clock and of the processor; what the observer saw; the plan's estimate."""
 
-    `play(lab, folder, name, case, login)` is one of the rounds below; each is said as a `line`. Raises what it raises.
+    clock: float
+    processor: float
+    seen: Figures | None = None
+    expected_outage: float | None = None
+
+
+Round = dict[str, Measured]
+"""By what was played: `bare`, `ping`, `checkout`, `release`, `reverse`."""
+
+
+@dataclass
+class Bench:
+    """A lab, and how Ansible reaches it.
+
+    `login`: how it logs in to ADDRESSES, or empty for local connections. `via`: store and TimeLock are reached through
+    the first of them. `release`: the collection of RELEASE, to compare with.
     """
-    results: dict[object, list[dict[str, Figures]]] = {case: [] for case in cases}
-    with contextlib.ExitStack() as stack:
-        folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="bench-")))
-        login = None if ssh.why_not() else stack.enter_context(ssh.server(folder, ADDRESSES))
-        lab = Lab.up(folder / "lab", [])
-        stack.callback(lab.down)
-        for number in range(count):
-            for index, case in enumerate(cases):
-                name = f"s{index}x{number}"
-                results[case].append(play(lab, folder / name, name, case, login))
-                print(line(case, results[case][-1]), flush=True)
-    return results
 
+    lab: Lab
+    folder: Path
+    login: dict = field(default_factory=dict)
+    via: bool = False
+    release: Path | None = None
 
-def play_round(
-    lab: Lab, folder: Path, name: str, in_inventory: int, login: dict | None, via: bool = False
-) -> dict[str, Figures]:
-    """`bare` and `migrate` of a service of this name, in an inventory of so many services.
+    def migrations(self, shape: Shape) -> Round:
+        """A service is pinged, restarted and migrated. The release migrates another like it."""
+        with self._new_service(shape) as service:
+            played = {"ping": service.ping(), "bare": service.observe(BARE), "checkout": service.migrate()}
+        if self.release:
+            with self._new_service(shape) as service:
+                played["release"] = service.migrate(self.release)
+        return played
 
-    `login`: how Ansible logs in to ADDRESSES, or None for connections without ssh. `via`: store and TimeLock are
-    reached through the first of them. Raises Failed.
-    """
-    with _new_service(lab, folder, name) as service:
-        play = _player(lab, folder, service, in_inventory, login, via)
-        return {"bare": play("bare", _bare), "migrate": play("migrate", playbooks.command, "migrate.yml")}
+    def there_and_back(self, shape: Shape) -> Round:
+        with self._new_service(shape) as service:
+            return {"checkout": service.migrate(), "reverse": service.observe("playbooks/reverse.yml")}
 
+    def plans(self, shape: Shape) -> Round:
+        """A fleet of so many running nodes is pinged and planned."""
+        with self._new_services(shape.nodes // NODES_OF_A_PLANNED_SERVICE, NODES_OF_A_PLANNED_SERVICE) as services:
+            fleet = _Fleet(self, services)
+            played = {"ping": fleet.ping(), "checkout": fleet.play("playbooks/plan.yml")}
+            if self.release:
+                played["release"] = fleet.play("playbooks/plan.yml", self.release)
+            return played
 
-def play_there_and_back(
-    lab: Lab, folder: Path, name: str, start_seconds: float, login: dict | None
-) -> dict[str, Figures]:
-    """`migrate` and then `reverse` of a service of this name, whose nodes take so long until they begin to serve.
+    @contextlib.contextmanager
+    def _new_services(self, count: int, nodes: int) -> Iterator[list[Service]]:
+        names = [f"s{next(_NUMBERS)}" for _service in range(count)]
+        for name in names:
+            self.lab.add(services_named([name], nodes, ["sls"], DEFAULT_VERSION))
+        services = [self.lab.services[name] for name in names]
+        try:
+            yield services
+        finally:
+            nodes_running = (node.process() for service in services for node in service.nodes)
+            processes.end(list(filter(None, nodes_running)), END_GRACE_SECONDS)
 
-    `login`: as above. Raises Failed.
-    """
-    with _new_service(lab, folder, name) as service:
-        _slow_down(service, start_seconds)
-        play = _player(lab, folder, service, 1, login)
-        return {way: play(way, playbooks.command, f"{way}.yml") for way in ("migrate", "reverse")}
-
-
-def play_slow_round(lab: Lab, folder: Path, name: str, together: bool, login: dict | None) -> dict[str, Figures]:
-    """`migrate` of a service whose nodes take SLOW_SECONDS to start, one first or all `together`. Raises Failed."""
-    with _new_service(lab, folder, name) as service:
-        _slow_down(service, SLOW_SECONDS)
-        play = _player(lab, folder, service, 1, login)
-        return {"migrate": play("migrate", playbooks.command, "migrate.yml", f"-etimelock_start_together={together}")}
-
-
-def _slow_down(service: Service, start_seconds: float) -> None:
-    for node in service.nodes:
-        version = f"--atlasdb-version {DEFAULT_VERSION}"
-        text = node.script.read_text()
-        assert version in text, f"{node.script} does not start a node as the bench expects"
-        node.script.write_text(text.replace(version, f"{version} --start-seconds {start_seconds}"))
+    @contextlib.contextmanager
+    def _new_service(self, shape: Shape) -> Iterator[_WatchedService]:
+        with self._new_services(1, shape.nodes) as (service,):
+            # The first node of the bare playbook then serves alone, as that of a migration does.
+            service.need_no_quorum()
+            for node in service.nodes:
+                slow_down(node, shape.stop, shape.start)
+            yield _WatchedService(self, service, shape)
 
 
 @contextlib.contextmanager
-def _new_service(lab: Lab, folder: Path, name: str) -> Iterator[Service]:
-    folder.mkdir(parents=True)
-    lab.add(services_named([name], NODES, ["sls"], DEFAULT_VERSION))
-    try:
-        yield lab.services[name]
-    finally:
-        lab.services[name].stop()
+def new_bench(by_ssh: bool = False, via: bool = False, with_release: bool = False) -> Iterator[Bench]:
+    """Raises RuntimeError if a part does not come up, as the rounds do if a playbook fails."""
+    with contextlib.ExitStack() as stack:
+        folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="bench-")))
+        login = stack.enter_context(ssh.server(folder, ADDRESSES)) if by_ssh else {}
+        lab = Lab.up(folder / "lab", [])
+        stack.callback(lab.down)
+        yield Bench(lab, folder, login, via, _unpack_release(folder / "release") if with_release else None)
 
 
-def _player(
-    lab: Lab, folder: Path, service: Service, in_inventory: int, login: dict | None, via: bool = False
-) -> Callable[..., Figures]:
-    """Plays on the service alone what `command(inventory, *what, *options)` starts, and says what was seen of it."""
-    observer = Observer(service, folder)
-    options = ["-i", str(_measured(folder, service, observer.wrap(), login, via)), "--limit", service.name]
-    whole = _inventory(lab, folder, service, in_inventory)
-
-    def play(name: str, command: Callable[..., list[str]], *what: str) -> Figures:
-        return _observed(observer, service, folder / f"{name}.log", command(whole, *what, *options))
-
-    return play
+def _unpack_release(folder: Path) -> Path | None:
+    """The collection's folder; None in a clone without that commit."""
+    archive = subprocess.run(["git", "archive", RELEASE], cwd=playbooks.ROOT, capture_output=True, check=False)
+    if archive.returncode != 0:
+        return None
+    collection = folder / "ansible_collections/atlasdb/timelock"
+    collection.mkdir(parents=True)
+    subprocess.run(["tar", "-x"], input=archive.stdout, cwd=collection, check=True)
+    return collection
 
 
-def _inventory(lab: Lab, folder: Path, service: Service, count: int) -> Path:
-    """The service's own inventory, with others that exist there only, as those that `--limit` leaves out do."""
-    names = [f"other{number}" for number in range(1, count)]
-    others = [
-        Service(lab.layout, lab.settings.lab_id, settings)
-        for settings in services_named(names, NODES, ["sls"], DEFAULT_VERSION)
-    ]
-    everything = yaml.safe_load(inventory.render(lab.layout, [service, *others], lab.settings.timelock_urls))
-    everything["all"]["vars"]["ansible_python_interpreter"] = sys.executable
-    path = folder / "inventory.yml"
-    path.write_text(yaml.safe_dump(everything, sort_keys=False))
-    return path
+def slow_down(node: Node, stop: float, start: float) -> None:
+    """From now on the node's process takes so many seconds to end, and to begin to serve."""
+    text = node.script.read_text()
+    command, kill = node.command(), 'kill "$PID"'
+    for part, slowly in ((command, f"{command} --start-seconds {start}"), (kill, f"sleep {stop}; {kill}")):
+        assert part in text, f"{node.script} does not start and stop a node as the bench expects"
+        text = text.replace(part, slowly)
+    node.script.write_text(text)
 
 
-def _measured(folder: Path, service: Service, shells: dict[str, str], login: dict | None, via: bool) -> Path:
-    """A second inventory, of what the bench alone wants of the service's nodes."""
-    hosts = {}
-    for node, address in zip(service.nodes, ADDRESSES, strict=True):
-        hosts[node.name] = {"ansible_shell_executable": shells[node.name], "bench_script": str(node.script)}
-        if login:
-            hosts[node.name] |= {"ansible_host": address, **login}
-    variables = {}
-    if login and via:
-        hosts["gate"] = {"ansible_host": ADDRESSES[0], **login}
-        variables["timelock_via"] = "gate"
-    path = folder / "measured.yml"
-    path.write_text(yaml.safe_dump({"all": {"hosts": hosts, "vars": variables}}))
-    return path
+class _Fleet:
+    """Services with an inventory and a folder of their own."""
+
+    def __init__(self, bench: Bench, services: list[Service]):
+        self.folder = bench.folder / services[0].name
+        self.folder.mkdir(parents=True)
+        rendered = inventory.render(bench.lab.layout, services, bench.lab.settings.timelock_urls)
+        self.all = yaml.safe_load(rendered)["all"]
+        self.all["vars"] |= {"ansible_python_interpreter": sys.executable, "ansible_pipelining": True}
+        nodes = [node for service in services for node in service.nodes]
+        self.hosts = self.all["hosts"] = {
+            node.name: {"ansible_host": address, **bench.login} if bench.login else {}
+            for node, address in zip(nodes, itertools.cycle(ADDRESSES))
+        }
+        if bench.via:
+            self.hosts["gate"] = {"ansible_host": ADDRESSES[0], **bench.login}
+            self.all["vars"]["timelock_via"] = "gate"
+
+    def ping(self) -> Measured:
+        return self._run(["ansible", "atlasdb_services", "-m", "ansible.builtin.ping"])
+
+    def play(self, playbook: Path | str, collection: Path | None = None) -> Measured:
+        return self._run(["ansible-playbook", str(playbook)], collection)
+
+    def _run(self, words: list[str], collection: Path | None = None) -> Measured:
+        path, log = self.folder / "inventory.yml", self.folder / "log"
+        path.write_text(yaml.safe_dump({"all": self.all}, sort_keys=False))
+        command = [str(PROGRAMS / words[0]), *words[1:], "-i", str(path), "--forks", str(FORKS)]
+        other = {"ANSIBLE_COLLECTIONS_PATH": str(collection.parents[2])} if collection else {}
+        began, used = time.monotonic(), _processor_of_children()
+        with log.open("wb") as output:
+            done = subprocess.run(
+                command, cwd=collection or playbooks.ROOT, env=playbooks.environment(**other),
+                stdin=subprocess.DEVNULL, stdout=output, stderr=output, check=False,
+            )  # fmt: skip
+        if done.returncode != 0:
+            raise RuntimeError("\n".join(log.read_text(errors="replace").splitlines()[-TAIL_LINES:]))
+        return Measured(time.monotonic() - began, _processor_of_children() - used)
 
 
-def _bare(whole: Path, *options: str) -> list[str]:
-    return [str(Path(sys.executable).parent / "ansible-playbook"), "-i", str(whole), str(BARE), *options]
+def _processor_of_children() -> float:
+    used = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return used.ru_utime + used.ru_stime
 
 
-def _observed(observer: Observer, service: Service, log: Path, command: list[str]) -> Figures:
-    with observer.watching(), log.open("wb") as output:
-        done = subprocess.run(
-            command, cwd=playbooks.ROOT, env=playbooks.environment(), stdin=subprocess.DEVNULL, stdout=output,
-            stderr=output, check=False,
-        )  # fmt: skip
-    if done.returncode != 0:
-        raise Failed("\n".join(log.read_text(errors="replace").splitlines()[-TAIL_LINES:]))
-    return figures(observer.timelines(), service.nodes[0].name)
+class _WatchedService(_Fleet):
+    """One service, with the observer."""
+
+    def __init__(self, bench: Bench, service: Service, shape: Shape):
+        super().__init__(bench, [service])
+        self.service = service
+        self.observer = Observer(service, self.folder)
+        shells = self.observer.wrap()
+        for node in service.nodes:
+            self.hosts[node.name] |= {"ansible_shell_executable": shells[node.name], "bench_script": str(node.script)}
+        if restart := shape.stop + shape.start:
+            self.all["vars"]["atlasdb_restart_seconds"] = restart
+
+    def observe(self, playbook: Path | str, collection: Path | None = None) -> Measured:
+        with self.observer.watching():
+            measured = self.play(playbook, collection)
+        return measured._replace(seen=figures(self.observer.timelines(), self.service.nodes[0].name))
+
+    def migrate(self, collection: Path | None = None) -> Measured:
+        measured = self.observe("playbooks/migrate.yml", collection)
+        (report,) = self.folder.glob("timelock-reports/*.json")
+        end = json.loads(report.read_text())["services"][self.service.name]["end"]
+        return measured._replace(expected_outage=end["expected_seconds"])

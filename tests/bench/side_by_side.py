@@ -16,9 +16,9 @@ from pathlib import Path
 from statistics import median
 from typing import NamedTuple
 
+from bench.rounds import slow_down
 from bench.table import Budget, budgets, machine, write_section
 from lab.lab import Lab
-from lab.service import Node
 from support.fleet import Fleet, fleet, new_lab
 
 AS_A_USER = {"PYTHONPATH": ""}
@@ -109,17 +109,9 @@ def with_slow_nodes(lab: Lab, folder: Path, count: int, seconds: float) -> str:
 def _migrate_slow(lab: Lab, folder: Path, count: int, seconds: float, at_once: int) -> Measured:
     with fleet(lab, folder, *[2] * count, rate=2) as services:
         for node in services.nodes:
-            _slow_down(node, seconds)
+            slow_down(node, seconds, seconds)
         whole = _migrate(services, timelock_side_by_side=at_once)
         return Measured(whole, [service["end"] for service in services.report()[0]["services"].values()])
-
-
-def _slow_down(node: Node, seconds: float) -> None:
-    text = node.script.read_text()
-    for part, more in ((node.command(), f" --start-seconds {seconds}"), ('kill "$PID"', f"; sleep {seconds}")):
-        assert part in text, f"{node.script} does not start and stop a node as the bench expects"
-        text = text.replace(part, part + more)
-    node.script.write_text(text)
 
 
 def _migrate(services: Fleet, **options: object) -> float:

@@ -7,8 +7,9 @@ from __future__ import annotations
 
 import pytest
 
-from bench.observed import Timeline, figures
-from bench.rounds import play_round
+from bench.cases import render
+from bench.observed import Figures, Timeline, figures
+from bench.rounds import Bench, Measured, Shape
 from bench.table import Budget, budgets, percentile, write_section
 from support.fleet import new_lab
 
@@ -19,13 +20,29 @@ PROOF_ON_TIMELOCK = 1
 @pytest.mark.long("faults")
 def test_a_migration_calls_a_node_twice_inside_the_window_and_is_measured_as_a_bare_restart_is(tmp_path):
     with new_lab(tmp_path / "lab") as lab:
-        played = play_round(lab, tmp_path / "round", "orders", 1, None)
-    assert set(played["bare"].executions.values()) == {2}
-    for calls in played["migrate"].executions.values():
+        played = Bench(lab, tmp_path / "round").migrations(Shape(3))
+    bare, migration = played["bare"].seen, played["checkout"].seen
+    assert set(bare.executions.values()) == {2}
+    for calls in migration.executions.values():
         assert 2 <= calls <= BUDGET + PROOF_ON_TIMELOCK
-    for found in played.values():
+    for found in (bare, migration):
         assert found.window >= found.outage > 0
         assert found.overhead > 0
+    assert played["checkout"].processor > played["bare"].processor > 0
+
+
+def test_a_budget_that_follows_from_the_release_is_compared_only_where_that_was_measured():
+    def run(processor, overhead):
+        return Measured(1, processor, Figures(1, 1, overhead, {}))
+
+    played = {"ping": Measured(1, 4), "bare": run(1, 1), "checkout": run(24, 3)}
+    compared = render({"quick": [{**played, "release": run(20, 2)}]}, "local", 0)
+    assert "**Budgets missed: 1 of 2.**" in compared
+    assert "the bare playbook's | 2.00 | 3.00 | 2.00 | **missed** |" in compared
+    assert "ping of the three | 5.00 | 6.00 | 6.25 | met |" in compared
+    alone = render({"quick": [played]}, "local", 0)
+    assert "0.3.0 was not measured" in alone
+    assert "ping of the three |  | 6.00 |  | not compared |" in alone
 
 
 def test_overhead_is_the_window_without_what_the_service_itself_takes():

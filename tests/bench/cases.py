@@ -1,0 +1,162 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The cases of `make bench`, their budgets, and its section of docs/benchmarks.md."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Mapping, Sequence
+from typing import NamedTuple
+
+from bench.rounds import FORKS, NODES_OF_A_PLANNED_SERVICE, RELEASE, Bench, Measured, Round, Shape
+from bench.table import machine, percentile, say_missed
+
+JVM_SECONDS = 10
+
+
+class Case(NamedTuple):
+    shape: Shape
+    rounds: int
+    play: Callable[[Bench, Shape], Round]
+
+
+CASES = {
+    "quick": Case(Shape(3), 5, Bench.migrations),
+    "slow": Case(Shape(3, JVM_SECONDS, JVM_SECONDS), 1, Bench.migrations),
+    "wide": Case(Shape(12, JVM_SECONDS, JVM_SECONDS), 1, Bench.migrations),
+    "plan": Case(Shape(200), 1, Bench.plans),
+}
+
+
+class Ratio(NamedTuple):
+    """A figure of a case, `of` a collection's run and its round. `limit` may be a multiple of the release's figure."""
+
+    case: str
+    what: str
+    of: Callable[[Measured, Round], float]
+    limit: float
+    times_the_release: bool = False
+
+
+def _by_one_restart(run: Measured, _round: Round) -> float:
+    return run.seen.outage / (2 * JVM_SECONDS)
+
+
+RATIOS = (
+    Ratio("wide", "outage / (one stop + one start)", _by_one_restart, 1.35),
+    Ratio("wide", "outage / the bare playbook's", lambda run, one: run.seen.outage / one["bare"].seen.outage, 0.7),
+    Ratio("wide", "window / the bare playbook's", lambda run, one: run.seen.window / one["bare"].seen.window, 0.7),
+    Ratio(
+        "wide", "error of the plan's estimate / outage",
+        lambda run, _one: abs(run.expected_outage / run.seen.outage - 1), 0.2,
+    ),
+    Ratio("slow", "outage / (one stop + one start)", _by_one_restart, 1.15),
+    Ratio(
+        "quick", "overhead / the bare playbook's",
+        lambda run, one: run.seen.overhead / one["bare"].seen.overhead, 1, times_the_release=True,
+    ),
+    Ratio(
+        "quick", "processor of the whole run / of a ping of the three",
+        lambda run, one: run.processor / one["ping"].processor, 1.25, times_the_release=True,
+    ),
+    Ratio("plan", "whole run / one ping", lambda run, one: run.clock / one["ping"].clock, 2),
+)  # fmt: skip
+
+SEEN = ("outage", "window", "overhead")
+PLAYED = {"ping": "ping", "bare": "bare playbook", "release": "0.3.0", "checkout": "this version"}
+
+SECTION = f"""\
+## One service
+
+`make bench` compares `migrate.yml` with a bare restart, and `plan.yml` with Ansible's `ping`. It measures release 0.3.0
+(commit {RELEASE}) in the same run, and needs what `make test` needs. `make bench ONLY=wide` measures one case.
+
+| case | nodes |
+|---|---|
+| `quick` | three, which stop and start at once |
+| `slow` | three, which take {JVM_SECONDS} s to stop and {JVM_SECONDS} s to start, as a JVM does |
+| `wide` | twelve such nodes |
+| `plan` | 200 that run, in services of {NODES_OF_A_PLANNED_SERVICE} |
+
+The nodes are the lab's, PostgreSQL is real, and the three TimeLock servers are simulated. All of them run on one
+machine, which is the controller too. Each migration takes a new service. The *bare* playbook (`tests/bench/bare.yml`)
+stops all nodes, starts one, and then the others. Both are watched from outside by the same rules:
+
+- *outage*: from the first node told to stop to the first node that serves again;
+- *window*: from the first node told to stop to the last node that serves again;
+- *overhead*: the window without the slowest stop, the first start, and the slowest of the other starts.
+{{remarks}}
+{{missed}}
+
+| case | | 0.3.0 | this version | budget | |
+|---|---|---|---|---|---|
+{{ratios}}
+
+Medians, in seconds:
+
+| case | rounds | | outage | window | overhead | whole run | processor |
+|---|---|---|---|---|---|---|---|
+{{seconds}}
+
+- *Ping* is one run of `ansible -m ping` on the same hosts.
+- *Processor* is that of Ansible, its workers, and the modules that they wait for on a local connection.
+- The plan's estimate is made from `atlasdb_restart_seconds`, which is one stop and one start.
+- Machine: {{machine}}.
+- Load of the machine: {{load}}.
+- Connection: {{connection}}, pipelining, {FORKS} forks. Ansible and the nodes' Python are as a user has them.
+- The observer asks a node that has been started every 20 ms whether it serves.
+"""
+
+SHORT = "\n**This was a short run.** It has fewer rounds than a measurement takes.\n"
+NO_RELEASE = f"""
+**0.3.0 was not measured**, so the budgets that follow from it are left out. It needs a clone with commit {RELEASE}.
+"""
+
+
+def describe(case: str, played: Round) -> str:
+    """A round, while the bench runs."""
+    lines = []
+    for name, run in played.items():
+        seen = "".join(f"{one} {getattr(run.seen, one):.2f}, " for one in SEEN if run.seen)
+        expected = f", expected outage {run.expected_outage}" if run.expected_outage else ""
+        lines.append(f"{case}, {PLAYED[name]}: {seen}whole {run.clock:.1f}, processor {run.processor:.1f}{expected} s")
+    return "\n".join(lines)
+
+
+def render(results: Mapping[str, Sequence[Round]], connection: str, load: float) -> str:
+    """The section; `load`: of the machine when the bench began."""
+    judged = [_judge(ratio, results[ratio.case]) for ratio in RATIOS if ratio.case in results]
+    is_short = any(len(rounds) < CASES[case].rounds for case, rounds in results.items())
+    has_release = all("release" in rounds[0] for rounds in results.values())
+    return SECTION.format(
+        remarks=(SHORT if is_short else "") + ("" if has_release else NO_RELEASE),
+        missed=say_missed([is_missed for _row, is_missed in judged if is_missed is not None]),
+        ratios="\n".join(row for row, _is_missed in judged),
+        seconds="\n".join(
+            _seconds(case, name, rounds) for case, rounds in results.items() for name in PLAYED if name in rounds[0]
+        ),
+        load=f"{load:.1f} at the beginning and {os.getloadavg()[0]:.1f} at the end",
+        connection=connection, machine=machine(),
+    )  # fmt: skip
+
+
+def _judge(ratio: Ratio, rounds: Sequence[Round]) -> tuple[str, bool | None]:
+    """The ratio's row, and whether its budget is missed; None if it has none without the release."""
+    release, found = (
+        percentile([ratio.of(one[name], one) for one in rounds], 0.5) if name in rounds[0] else None
+        for name in ("release", "checkout")
+    )
+    limit = (release and ratio.limit * release) if ratio.times_the_release else ratio.limit
+    is_missed = None if limit is None else found > limit
+    cells = ["" if figure is None else f"{figure:.2f}" for figure in (release, found, limit)]
+    said = {None: "not compared", True: "**missed**", False: "met"}[is_missed]
+    return f"| `{ratio.case}` | {ratio.what} | {' | '.join(cells)} | {said} |", is_missed
+
+
+def _seconds(case: str, name: str, rounds: Sequence[Round]) -> str:
+    runs = [one[name] for one in rounds]
+    seen = [[getattr(run.seen, one) for run in runs if run.seen] for one in SEEN]
+    columns = [*seen, [run.clock for run in runs], [run.processor for run in runs]]
+    cells = [f"{percentile(column, 0.5):.1f}" if column else "" for column in columns]
+    return f"| `{case}` | {len(rounds)} | {PLAYED[name]} | {' | '.join(cells)} |"
