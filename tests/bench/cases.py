@@ -77,7 +77,7 @@ SECTION = f"""\
 | `quick` | three, which stop and start at once |
 | `slow` | three, which take {JVM_SECONDS} s to stop and {JVM_SECONDS} s to start, as a JVM does |
 | `wide` | twelve such nodes |
-| `plan` | 200 that run, in services of {NODES_OF_A_PLANNED_SERVICE} |
+| `plan` | 200 that run, in services of {NODES_OF_A_PLANNED_SERVICE}, with one session each |
 
 The nodes are the lab's, PostgreSQL is real, and the three TimeLock servers are simulated. All of them run on one
 machine, which is the controller too. Each migration takes a new service. The *bare* playbook (`tests/bench/bare.yml`)

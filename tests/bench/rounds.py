@@ -18,7 +18,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import NamedTuple
 
@@ -92,7 +92,9 @@ class Bench:
 
     def plans(self, shape: Shape) -> Round:
         """A fleet of so many running nodes is pinged and planned."""
-        with self._new_services(shape.nodes // NODES_OF_A_PLANNED_SERVICE, NODES_OF_A_PLANNED_SERVICE) as services:
+        count = shape.nodes // NODES_OF_A_PLANNED_SERVICE
+        # One PostgreSQL has no room for eight sessions of each.
+        with self._new_services(count, NODES_OF_A_PLANNED_SERVICE, sessions=1) as services:
             fleet = _Fleet(self, services)
             played = {"ping": fleet.ping(), "checkout": fleet.play("playbooks/plan.yml")}
             if self.release:
@@ -100,10 +102,10 @@ class Bench:
             return played
 
     @contextlib.contextmanager
-    def _new_services(self, count: int, nodes: int) -> Iterator[list[Service]]:
+    def _new_services(self, count: int, nodes: int, sessions: int = 0) -> Iterator[list[Service]]:
         names = [f"s{next(_NUMBERS)}" for _service in range(count)]
-        for name in names:
-            self.lab.add(services_named([name], nodes, ["sls"], DEFAULT_VERSION))
+        for settings in services_named(names, nodes, ["sls"], DEFAULT_VERSION):
+            self.lab.add([replace(settings, sessions=sessions)])
         services = [self.lab.services[name] for name in names]
         try:
             yield services

@@ -139,6 +139,8 @@ class Lab:
         if service.store == POSTGRES:
             service.password = self.postgres.create_database(service.name)
             block = templates.relational_block(service.name, service.password, self.postgres.port)
+            if service.sessions:
+                block += f"      minConnections: {service.sessions}\n"
             if not service.schema_by:
                 return block
             schemas.move(self.postgres, service.name, service.schema_by)

@@ -35,7 +35,8 @@ class ServiceSettings:
 
     `store`: POSTGRES, or the name of a Cassandra cluster (clusters.py). `schema_by`: by what it finds its tables on
     PostgreSQL where these are not in `public` (schemas.py). `runtime_store`: another Cassandra cluster, which the
-    nodes' runtime configuration names, and where an old keyspace of the service is.
+    nodes' runtime configuration names, and where an old keyspace of the service is. `sessions`: how many each
+    node keeps on PostgreSQL, if not the client's eight.
     """
 
     name: str
@@ -47,6 +48,7 @@ class ServiceSettings:
     store: str = POSTGRES
     schema_by: str = ""
     runtime_store: str = ""
+    sessions: int = 0
 
 
 @dataclass

@@ -22,17 +22,18 @@ SET_NAME = f"SET application_name = '{APPLICATION_NAME}'"
 
 
 class Sessions:
-    """Eight sessions of one login, opened at start whichever way the node takes its timestamps."""
+    """The sessions of one login, opened at start whichever way the node takes its timestamps."""
 
     def __init__(self, connection: dict):
         """`connection`: the block of that name in a configuration."""
         self._connection = connection
+        self._size = int(connection.get("minConnections", POOLED_SESSIONS))
         self._idle: deque[psycopg.Connection] = deque()
 
     def open(self) -> None:
         """Fill the pool. Raises StoreFailure when the database stays away for STORE_RETRY_SECONDS."""
         deadline = time.monotonic() + STORE_RETRY_SECONDS
-        while len(self._idle) < POOLED_SESSIONS:
+        while len(self._idle) < self._size:
             try:
                 self._idle.append(self._connect())
             except psycopg.OperationalError as error:
@@ -75,7 +76,7 @@ class Sessions:
                     session.execute(SET_NAME)
                 if not session.closed:
                     self._idle.append(session)
-            while len(self._idle) < POOLED_SESSIONS:
+            while len(self._idle) < self._size:
                 self._idle.append(self._connect())
 
     def transaction(self, work: Callable[[psycopg.Connection], object]) -> object:
