@@ -76,9 +76,7 @@ def next_command(service: Service, plan: Mapping[str, Any], found: Sequence[Refu
         return Next(_of_held_nodes(service), plan["refusals"])
     wanted = _wanted(service, is_only)
     if wanted is None:
-        again = accepted(_given_up(service))
-        # A list that has reached only some nodes refuses a migration. The run that finishes it is the fix.
-        return Next(again if service.record.get("new_list") and plan["refusals"] else None, again=again)
+        return Next(again=accepted(_given_up(service)))
     refusals = planned(wanted)["refusals"]
     if stopped := _only_stopped(service, refusals):
         return Next(start=stopped)

@@ -204,7 +204,9 @@ def _way_out(service: ServicePlan, wrong: list) -> dict:
     """What must never be comes first. A node that is down comes last: the rest decides whether it may be started."""
     step = _next(service)
     alarms = [one for code in wrong for one in service.findings if one["code"] == code]
-    refusals = step.refusals if step.do else service.findings
+    # A command that the plan accepts outranks what refuses a migration, such as a list that only some nodes have.
+    command = step.do or (step.again if service.refusals else None)
+    refusals = step.refusals if command else service.findings
     first = next(iter([*alarms, *sorted(refusals, key=lambda refusal: refusal["code"] == DOWN)]), None)
     # What follows such a state depends on how it is fixed.
     is_open = bool(alarms and step.refusals)
@@ -212,7 +214,7 @@ def _way_out(service: ServicePlan, wrong: list) -> dict:
     may_go_back = all(alarm["code"] == "timelock-behind-backup" for alarm in alarms)
     return {
         "first": first and {key: first[key] for key in ("code", "found", "do")},
-        "then": None if is_open else step.do,
+        "then": None if is_open else command,
         "otherwise": step.otherwise if may_go_back else None,
         "again": step.again,
         "start": {} if alarms else {node: service.start_commands[node] for node in step.start},
