@@ -10,21 +10,20 @@ import time
 import traceback
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import Any, Callable, TypeVar
+from typing import Any, Callable
 
 from ..operations.handover_record import handover_record
 from ..operations.kvs_sessions_info import kvs_sessions_info
 from ..operations.timelock_info import timelock_info
 from ..operations.timestamp_info import timestamp_info
 from ..run.journal import EFFECTS
-from ..run.operation import Call, Caller, Result
+from ..run.operation import Call, Caller, Result, went_wrong
 from ..stores.interface import STORE_AWAY
 from .checks.migration import proofs_of_nodes
 from .given import Given, Known
-from .results import StepResult
+from .results import SomeResult, StepResult
 
 _FIRST_PAUSE_SECONDS, _LAST_PAUSE_SECONDS = 0.5, 2.0
-_Own = TypeVar("_Own", bound=StepResult)
 
 
 class Coordinator(Caller):
@@ -34,12 +33,12 @@ class Coordinator(Caller):
     forgotten one then gets ``reconnect_seconds`` to show its session again.
     """
 
-    def __init__(self, task: Caller, effect: str | None, patience: float = 0.0, reconnect_seconds: float = 0.0) -> None:
+    def __init__(self, task: Caller, effect: str | None) -> None:
         super().__init__(task.check_mode)
         self._task = task
         self._effect = effect
-        self._patience = patience
-        self._reconnect_seconds = reconnect_seconds
+        self.patience = 0.0
+        self.reconnect_seconds = 0.0
         self.part_of: str | None = None
         self.changed = False
         self.diffs: list[Result] = []
@@ -49,7 +48,7 @@ class Coordinator(Caller):
         if call.module in EFFECTS and call.module != self._effect:
             raise ValueError(f"{call.module} is not the effect of this step")
         came = self._patiently(call._replace(step=self.part_of))
-        if not came.get("failed"):
+        if not went_wrong(came):
             self.changed = self.changed or bool(came.get("changed"))
             self.diffs += [came["diff"]] if came.get("diff") else []
         return came
@@ -63,15 +62,15 @@ class Coordinator(Caller):
             came = self._once(call)
             is_away = came.get("code") == STORE_AWAY
             if was_away and not is_away:
-                time.sleep(self._reconnect_seconds)
+                time.sleep(self.reconnect_seconds)
                 if call.module == kvs_sessions_info.__name__:
                     was_away = False
                     continue
-            if not is_away or self._patience <= 0:
-                return {**came, **lost} if came.get("failed") else came
+            if not is_away or self.patience <= 0:
+                return {**came, **lost} if went_wrong(came) else came
             was_away = True
             lost = {"fate_unknown": True} if came.get("fate_unknown") else lost
-            self._patience -= time.monotonic() - began + pause
+            self.patience -= time.monotonic() - began + pause
             time.sleep(pause)
             pause = min(2 * pause, _LAST_PAUSE_SECONDS)
 
@@ -82,7 +81,7 @@ class Coordinator(Caller):
         except Exception as error:
             return {"failed": True, "msg": f"{call.module}: {error}", "exception": traceback.format_exc()}
 
-    def begin(self, result: _Own) -> _Own:
+    def begin(self, result: SomeResult) -> SomeResult:
         """The ``result`` that the step fills in. It is returned even after a failure, since it decides what follows."""
         self.so_far = result
         return result

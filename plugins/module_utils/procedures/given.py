@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 from ..planning.service_plan import NOTHING, ServicePlan
@@ -104,16 +105,13 @@ class Part(NamedTuple):
     """Whether the stop is followed by a fence, or by a check on the store's hosts."""
 
 
-class Failure(NamedTuple):
+@dataclass
+class Failure(results.StepResult):
     """The step that has failed. ``fate_unknown``: whether its effect may still happen."""
 
     step: str = ""
     code: str = ""
     fate_unknown: bool = False
-
-    @classmethod
-    def of(cls, failure: Result | None) -> Failure:
-        return cls(**{key: value for key, value in (failure or {}).items() if key in cls._fields})
 
 
 class Given(NamedTuple):

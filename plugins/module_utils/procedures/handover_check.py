@@ -53,7 +53,8 @@ def _migrated_itself(plan: ServicePlan, params: dict) -> dict:
 def _way(plan: ServicePlan, params: dict) -> dict:
     store, expected, raised = (params[key] or {} for key in ("store", "expected", "raised"))
     lock = Lock.if_succeeded(params["lock"])
-    return {"way": decision.decide_by_store(plan, lock, store, expected, raised, params["starts"])}
+    latest = raised if raised.get("failed") else store
+    return {"way": decision.decide_by_store(plan, lock, latest, expected, params["starts"])}
 
 
 def _left(_plan: ServicePlan, params: dict) -> dict:

@@ -28,14 +28,15 @@ ARGUMENT_SPEC = {
 
 def handover_step(options: Result, task_caller: Caller) -> Result:
     """Take the step that the ``options`` name; see the module's RETURN."""
-    task, caller = TASKS[options["step"]], Coordinator(task_caller, None)
+    task = TASKS[options["step"]]
+    caller = Coordinator(task_caller, task.effect)
     steady_seconds = 0.0
     try:
         given = Given.of(options)
         steady_seconds = given.known.steady_seconds
         # A step that has failed for want of the store has waited for it already.
-        patience = 0.0 if given.failure.code == STORE_AWAY else given.known.store_timeout
-        caller = Coordinator(task_caller, task.effect, patience, float(given.known.session_wait))
+        caller.patience = 0.0 if given.failure.code == STORE_AWAY else given.known.store_timeout
+        caller.reconnect_seconds = float(given.known.session_wait)
         result = vars(task.take(caller, given) or StepResult())
     except Exception as error:
         result = {**caller.so_far.filled_in(), **_failure(options["step"], error)}

@@ -27,7 +27,7 @@ def as_before(caller: Coordinator, given: Given) -> Decision:
     with caller.as_part_of("try_hold"):
         proofs_of_nodes(known.nodes, given.tried)
     store = timestamp_info(caller, kvs=known.kvs)
-    if decide_by_store(given.plan, given.lock, store, given.bound.store, raised={}, starts=[]) != PUT_BACK:
+    if decide_by_store(given.plan, given.lock, store, given.bound.store, starts=[]) != PUT_BACK:
         found = (
             f"The bound after the stop (TS) was {given.bound.ts}, and the store is {store['state']} now, with the"
             f" bound {store['bound']}."

@@ -11,7 +11,7 @@ from typing import TypeVar
 
 from ..run.operation import Result
 
-_Own = TypeVar("_Own", bound="StepResult")
+SomeResult = TypeVar("SomeResult", bound="StepResult")
 
 
 @dataclass
@@ -19,13 +19,13 @@ class StepResult:
     """Between two tasks, Ansible carries a result as a dictionary."""
 
     @classmethod
-    def of(cls: type[_Own], registered: Result | None) -> _Own:
+    def of(cls: type[SomeResult], registered: Result | None) -> SomeResult:
         """As far as the step has come. All fields have their defaults if it was not taken."""
         names = {one.name for one in fields(cls)}
         return cls(**{key: value for key, value in (registered or {}).items() if key in names})
 
     @classmethod
-    def if_succeeded(cls: type[_Own], registered: Result | None) -> _Own | None:
+    def if_succeeded(cls: type[SomeResult], registered: Result | None) -> SomeResult | None:
         has_succeeded = registered and not (registered.get("failed") or registered.get("skipped"))
         return cls.of(registered) if has_succeeded else None
 

@@ -22,6 +22,7 @@ from datetime import datetime, timezone
 from .. import sizes
 from ..stores.session_names import describe_sessions
 from .holder import user_name
+from .operation import went_wrong
 
 EFFECTS = {
     "handover_record": "record",
@@ -111,7 +112,7 @@ def _iso(seconds: float) -> str:
 
 
 def _end(result: dict) -> str:
-    if result.get("failed") or result.get("unreachable"):
+    if went_wrong(result):
         return REFUSED if result.get("code") and not result.get("fate_unknown") else UNKNOWN
     return CHANGED if result.get("changed") else UNCHANGED
 

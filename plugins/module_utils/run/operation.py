@@ -28,6 +28,11 @@ Operation = Callable[..., Result]
 _Function = TypeVar("_Function", bound=Operation)
 
 
+def went_wrong(result: Result) -> bool:
+    """Whether the module failed or its host was unreachable."""
+    return bool(result.get("failed") or result.get("unreachable"))
+
+
 class Failed(Exception):
     """An operation has failed, with this result."""
 
@@ -90,7 +95,7 @@ def operation(argument_spec: dict, **rules: Any) -> Callable[[_Function], _Funct
         def call(caller: Caller, /, **arguments: Any) -> Result:
             given = {name: value for name, value in arguments.items() if value is not None}
             result = caller.perform(Call(function, ArgumentSpecValidator(argument_spec, **rules), given))
-            if result.get("failed") or result.get("unreachable"):
+            if went_wrong(result):
                 raise Failed(result)
             return result
 

@@ -34,10 +34,10 @@ _BEFORE_ANY_NODE = ("prepare", "quiet_stop", "rename_read", "fast_forward", "ren
 
 
 def decide(given: Given, store: Result, raised: Result) -> Decision:
-    """What is done with the service. ``store`` and ``raised`` as in decide_by_store; only a migration has them."""
+    """What is done with the service. Only a migration has a ``store``, and the result of a bound that is ``raised``."""
     direction, lock = given.known.direction, given.lock
     if direction == MIGRATE:
-        state = decide_by_store(given.plan, lock, store, given.bound.store, raised, given.started)
+        state = decide_by_store(given.plan, lock, store, given.bound.store, given.started)
     elif direction == NEW_LIST:
         # The nodes that an unfinished run of another procedure holds are not this run's to start.
         state = PUT_BACK if lock and not lock.document.get("unfinished") else UNTOUCHED
@@ -52,15 +52,15 @@ def decide(given: Given, store: Result, raised: Result) -> Decision:
 
 
 def decide_by_store(
-    plan: ServicePlan, lock: Lock | None, store: Result, expected: Result, raised: Result, starts: Sequence[Result]
+    plan: ServicePlan, lock: Lock | None, store: Result, expected: Result, starts: Sequence[Result]
 ) -> str:
     """A failed migration is put back only if its ``store`` is active now, whichever step has failed.
 
-    ``expected`` is the store as the run has read it before, and ``raised`` the result of raising its bound.
+    ``store`` has failed if it could not be read, or its bound not be raised. ``expected`` is an earlier reading of it.
     """
     if not lock:
         return UNTOUCHED
-    if store.get("failed") or raised.get("failed"):
+    if store.get("failed"):
         return UNKNOWN
     if store["state"] == ACTIVE and not store["code"]:
         if number_of(store) < _highest_read(plan, expected):

@@ -12,7 +12,7 @@ from itertools import zip_longest
 from ...planning.facts import WAS_PUT_BACK
 from ...planning.outputs.instructions import without_next_run
 from ...printable import printable
-from ...run.operation import Result
+from ...run.operation import Result, went_wrong
 from ..checks.migration import hook_undone
 from ..results import Left
 from . import decision
@@ -51,7 +51,7 @@ def describe_left(state: str, nodes: Sequence[str], stops: Sequence[Result], res
 
 def _not_put_back(result: Result, stop: Result) -> str | None:
     """Why a node was not put back, from the ``result`` of that attempt and from its ``stop``; None if it was."""
-    if result.get("failed") or result.get("unreachable"):
+    if went_wrong(result):
         why = (result.get("found") or result.get("msg", "no reason given")).rstrip(".")
         # A node that still runs is held, and goes down later.
         return (

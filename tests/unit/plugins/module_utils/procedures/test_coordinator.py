@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""How a step waits for a store that is away."""
+"""How a step waits for a store that is away, and what it makes of a call that went wrong."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timest
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import coordinator
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.coordinator import Coordinator
-from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import attempt
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Failed, attempt
 from ansible_collections.atlasdb.timelock.tests.unit.answering import Answering
 
 AWAY = {"failed": True, "code": "kvs-unreachable"}
@@ -46,7 +46,8 @@ def step(clock, answers, patience=60.0, takes=0.0, reconnect_seconds=0.0):
         clock.sleep(takes)
         return answers.pop(0) if len(answers) > 1 else answers[0]
 
-    caller = Coordinator(Answering(run), "timestamp_invalidate", patience, reconnect_seconds)
+    caller = Coordinator(Answering(run), "timestamp_invalidate")
+    caller.patience, caller.reconnect_seconds = patience, reconnect_seconds
     return lambda function: attempt(function, {}, caller)
 
 
@@ -58,6 +59,7 @@ def step(clock, answers, patience=60.0, takes=0.0, reconnect_seconds=0.0):
         ([AWAY, REFUSED, {"changed": True}], REFUSED),
         ([LOST, AWAY, REFUSED], {**REFUSED, "fate_unknown": True}),
         ([LOST, AWAY], LOST),
+        ([LOST, {"unreachable": True}], {"unreachable": True, "fate_unknown": True}),
     ],
 )
 def test_a_store_is_asked_until_it_answers_and_a_lost_answer_stays_unknown_unless_the_effect_is_seen(
@@ -79,3 +81,12 @@ def test_after_the_store_was_away_a_forgotten_client_has_time_to_connect_again_b
 ):
     came = step(clock, answers, reconnect_seconds=15)(kvs_sessions_info)
     assert (came == REFUSED, clock.now > 15) == (seen, seen)
+
+
+@pytest.mark.parametrize("how", ["failed", "unreachable"])
+def test_a_call_that_went_wrong_is_no_change_of_the_step(how):
+    came = {how: True, "changed": True, "diff": {"before": "active", "after": "invalidated"}}
+    caller = Coordinator(Answering(lambda *_call: came), "timestamp_invalidate")
+    with pytest.raises(Failed):
+        timestamp_invalidate(caller)
+    assert (caller.changed, caller.diffs) == (False, [])
