@@ -10,6 +10,13 @@ class ModuleDocFragment:
     """Used as C(extends_documentation_fragment: atlasdb.timelock.client_config)."""
 
     DOCUMENTATION = r"""
+author:
+  - the atlasdb.timelock authors (!UNKNOWN)
+attributes:
+  platform:
+    description: The supported platforms. The node needs Linux.
+    platforms: posix
+    support: full
 options:
   service:
     description: How the service is started, stopped and monitored. See O(atlasdb.timelock.node_info#module:service).

@@ -10,6 +10,13 @@ class ModuleDocFragment:
     """Used as C(extends_documentation_fragment: atlasdb.timelock.proofs)."""
 
     DOCUMENTATION = r"""
+attributes:
+  check_mode:
+    description: Looks, checks the proofs, and changes nothing.
+    support: full
+  diff_mode:
+    description: Shows state, bound and backup before and after.
+    support: full
 options:
   nodes:
     description:

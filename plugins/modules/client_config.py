@@ -76,16 +76,10 @@ attributes:
   diff_mode:
     description: Staging shows what would change, without secrets. The other states show nothing.
     support: partial
-  platform:
-    description: The supported platforms. The node needs Linux.
-    platforms: posix
-    support: full
 seealso:
   - module: atlasdb.timelock.client_config_info
   - module: atlasdb.timelock.node_stage
   - module: atlasdb.timelock.node_online
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 """
 
 EXAMPLES = r"""

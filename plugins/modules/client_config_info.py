@@ -65,28 +65,20 @@ options:
 extends_documentation_fragment:
   - atlasdb.timelock.client_config
   - atlasdb.timelock.node.names
+  - atlasdb.timelock.attributes.read_only
 attributes:
   action:
     description: Has an action plugin. One module runs on the node, and the controller parses the files.
     support: full
-  check_mode:
-    description: Nothing is written in any mode.
-    support: full
   diff_mode:
     description: Nothing is changed. RV(planned.diff) is in the result in any mode.
     support: none
-  platform:
-    description: The supported platforms. The node needs Linux.
-    platforms: posix
-    support: full
 notes:
   - The result holds the password of the store. Use C(no_log) on the task.
 seealso:
   - module: atlasdb.timelock.client_config
   - module: atlasdb.timelock.node_info
   - module: atlasdb.timelock.fleet_plan
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 """
 
 EXAMPLES = r"""

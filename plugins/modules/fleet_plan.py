@@ -18,6 +18,7 @@ extends_documentation_fragment:
   - atlasdb.timelock.timelock
   - atlasdb.timelock.kvs.stores
   - atlasdb.timelock.attributes
+  - atlasdb.timelock.attributes.read_only
 options:
   nodes:
     description:
@@ -121,9 +122,6 @@ options:
     type: int
     default: 0
 attributes:
-  check_mode:
-    description: Nothing is written in any mode.
-    support: full
   diff_mode:
     description: Nothing is changed. What would change on the nodes is in RV(services).
     support: none

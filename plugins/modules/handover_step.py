@@ -16,90 +16,53 @@ description:
     and the journal. It has at most one effect.
 options:
   step:
-    description:
-      - V(lock) - takes the service's lock, unless the plan refuses anything. Returns RV(epoch), RV(holder) and
-        RV(document).
-      - V(prepare) - writes the intent into the record, and then asks TimeLock for the namespace. Returns RV(document)
-        and RV(parts).
-      - V(staged) - checks that every node has its new configuration staged. Returns RV(at).
-      - V(gone) - checks that every node is held and gone. Returns RV(proofs) and RV(young).
-      - V(shut_out) - shuts out the old login, and ends its sessions (M(atlasdb.timelock.kvs_login)).
-      - V(let_in) - enables the old login again.
-      - V(read) - proves that nobody uses the store, and reads TS (M(atlasdb.timelock.timestamp_info)). Returns RV(ts),
-        RV(store) and RV(proofs).
-      - V(fast_forward) - brings TimeLock above TS (M(atlasdb.timelock.timelock_fast_forward)). Returns
-        RV(fresh_timestamp), RV(timelock_proof) and RV(young).
-      - V(invalidate) - proves again that nobody uses the store, and invalidates it at TS
-        (M(atlasdb.timelock.timestamp_invalidate)). Returns RV(proofs).
-      - V(read_back) - reads store and TimeLock, and returns RV(handover).
-      - V(restart_first) - waits until the first node takes timestamps from TimeLock. Returns RV(fresh_timestamp)
-        and RV(hooks_undone).
-      - V(let_migrate) - records that a client may invalidate the store itself. The conditions are the same as for
-        V(invalidate). Returns RV(first_handover).
-      - V(migrated) - waits until the client has invalidated the store, and takes timestamps from TimeLock. Returns
-        RV(store) and RV(fresh_timestamp).
-      - V(report) - checks that the other nodes serve, records the outcome, and releases the lock. Returns RV(epoch).
-      - V(quiet_stop) - proves that nobody uses the store, nor the namespace that the service leaves. Returns
-        RV(proofs), RV(left), RV(written) and RV(young).
-      - V(reverse_restore) - checks that every node has its embedded configuration, and makes the bound live above the
-        last timestamp of TimeLock (M(atlasdb.timelock.timestamp_restore)). Returns RV(bound) and RV(configured).
-      - V(reverse_raise) - reads the bound back, and raises it if TimeLock has come close to it. Returns RV(bound),
-        RV(set_to), RV(store) and RV(given_out).
-      - V(reverse_start_first) - waits until the nodes take timestamps from the restored bound.
-      - V(reverse_start_others) - checks that every node serves. Returns RV(proofs) and RV(young).
-      - V(reverse_open) - opens the store for a later migration.
-      - V(reverse_report) - records the outcome, and releases the lock. Returns RV(epoch).
-      - V(rename_read) - takes the last timestamp of the old namespace, and writes it down. Returns RV(ts) and RV(left).
-      - V(rename_read_back) - reads the store and both namespaces, and returns RV(handover).
-      - V(turn) - lets the next node restart, unless it serves while another one does not. Returns RV(turn).
-      - V(list_report) - checks that every node serves, records the list, and releases the lock. Returns RV(epoch).
-      - V(as_before) - checks in a rehearsal that the holds have held, and that the store is as it was. Returns
-        RV(nodes).
-      - V(rehearsal_report) - checks that every node serves, records the times, and releases the lock. Returns
-        RV(epoch).
-      - V(give_up) - invalidates the store in the place of a client that was to do so, and is held again.
-      - V(unlock) - releases the lock of a run that rolls back. Returns RV(epoch).
-      - V(put_back) - decides how to recover a service after a failed step. Returns RV(way), RV(nodes) and
-        RV(turns_back).
-      - V(leave) - describes and records the state in which the failed service was left. Returns RV(words),
-        RV(as_it_was) and RV(turns_back).
-      - V(watch) - waits until the nodes should have served for long enough.
-      - V(steady) - checks that every node serves still, and has not been restarted.
+    description: The step to take.
     type: str
     choices:
-      - lock
-      - prepare
-      - staged
-      - gone
-      - shut_out
-      - let_in
-      - read
-      - fast_forward
-      - invalidate
-      - read_back
-      - restart_first
-      - let_migrate
-      - migrated
-      - report
-      - quiet_stop
-      - reverse_restore
-      - reverse_raise
-      - reverse_start_first
-      - reverse_start_others
-      - reverse_open
-      - reverse_report
-      - rename_read
-      - rename_read_back
-      - turn
-      - list_report
-      - as_before
-      - rehearsal_report
-      - give_up
-      - unlock
-      - put_back
-      - leave
-      - watch
-      - steady
+      lock: Takes the service's lock, unless the plan refuses anything. Returns RV(epoch), RV(holder) and RV(document).
+      prepare: Writes the intent into the record, and then asks TimeLock for the namespace. Returns RV(document) and
+        RV(parts).
+      staged: Checks that every node has its new configuration staged. Returns RV(at).
+      gone: Checks that every node is held and gone. Returns RV(proofs) and RV(young).
+      shut_out: Shuts out the old login, and ends its sessions (M(atlasdb.timelock.kvs_login)).
+      let_in: Enables the old login again.
+      read: Proves that nobody uses the store, and reads TS (M(atlasdb.timelock.timestamp_info)). Returns RV(ts),
+        RV(store) and RV(proofs).
+      fast_forward: Brings TimeLock above TS (M(atlasdb.timelock.timelock_fast_forward)). Returns RV(fresh_timestamp),
+        RV(timelock_proof) and RV(young).
+      invalidate: Proves again that nobody uses the store, and invalidates it at TS
+        (M(atlasdb.timelock.timestamp_invalidate)). Returns RV(proofs).
+      read_back: Reads store and TimeLock, and returns RV(handover).
+      restart_first: Waits until the first node takes timestamps from TimeLock. Returns RV(fresh_timestamp) and
+        RV(hooks_undone).
+      let_migrate: Records that a client may invalidate the store itself. The conditions are the same as for
+        V(invalidate). Returns RV(first_handover).
+      migrated: Waits until the client has invalidated the store, and takes timestamps from TimeLock. Returns RV(store)
+        and RV(fresh_timestamp).
+      report: Checks that the other nodes serve, records the outcome, and releases the lock. Returns RV(epoch).
+      quiet_stop: Proves that nobody uses the store, nor the namespace that the service leaves. Returns RV(proofs),
+        RV(left), RV(written) and RV(young).
+      reverse_restore: Checks that every node has its embedded configuration, and makes the bound live above the last
+        timestamp of TimeLock (M(atlasdb.timelock.timestamp_restore)). Returns RV(bound) and RV(configured).
+      reverse_raise: Reads the bound back, and raises it if TimeLock has come close to it. Returns RV(bound),
+        RV(set_to), RV(store) and RV(given_out).
+      reverse_start_first: Waits until the nodes take timestamps from the restored bound.
+      reverse_start_others: Checks that every node serves. Returns RV(proofs) and RV(young).
+      reverse_open: Opens the store for a later migration.
+      reverse_report: Records the outcome, and releases the lock. Returns RV(epoch).
+      rename_read: Takes the last timestamp of the old namespace, and writes it down. Returns RV(ts) and RV(left).
+      rename_read_back: Reads the store and both namespaces, and returns RV(handover).
+      turn: Lets the next node restart, unless it serves while another one does not. Returns RV(turn).
+      list_report: Checks that every node serves, records the list, and releases the lock. Returns RV(epoch).
+      as_before: Checks in a rehearsal that the holds have held, and that the store is as it was. Returns RV(nodes).
+      rehearsal_report: Checks that every node serves, records the times, and releases the lock. Returns RV(epoch).
+      give_up: Invalidates the store in the place of a client that was to do so, and is held again.
+      unlock: Releases the lock of a run that rolls back. Returns RV(epoch).
+      put_back: Decides how to recover a service after a failed step. Returns RV(way), RV(nodes) and RV(turns_back).
+      leave: Describes and records the state in which the failed service was left. Returns RV(words), RV(as_it_was) and
+        RV(turns_back).
+      watch: Waits until the nodes should have served for long enough.
+      steady: Checks that every node serves still, and has not been restarted.
     required: true
   known:
     description: What is known of the service, from P(atlasdb.timelock.known_so_far#filter).

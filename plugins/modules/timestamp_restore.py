@@ -57,13 +57,6 @@ extends_documentation_fragment:
   - atlasdb.timelock.kvs
   - atlasdb.timelock.proofs
   - atlasdb.timelock.attributes
-attributes:
-  check_mode:
-    description: Looks, checks the proofs, and changes nothing.
-    support: full
-  diff_mode:
-    description: Shows state, bound and backup before and after.
-    support: full
 seealso:
   - module: atlasdb.timelock.timestamp_invalidate
 """

@@ -70,7 +70,7 @@ def _options(options: dict) -> dict:
     """By name, the choices and the options within, and whether it must be given."""
     return {
         name: {
-            "choices": option.get("choices"),
+            "choices": option.get("choices") and list(option["choices"]),
             "required": option.get("required", False),
             "options": _options(option.get("suboptions") or option.get("options") or {}),
         }
