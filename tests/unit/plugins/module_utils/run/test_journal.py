@@ -40,7 +40,8 @@ OF_THE_SERVERS = {"timelock_server_lock", "timelock_server_record"}
 def test_every_module_that_changes_anything_is_an_effect():
     folder = Path(next(iter(module_utils.__path__))).parent / "modules"
     files = {path.stem: path.read_text(encoding="utf-8") for path in folder.glob("[a-z]*.py")}
-    looking = {name for name, text in files.items() if re.search(r"description: Nothing (is changed|changes)\b", text)}
+    says_so = re.compile(r"description: Nothing (is changed|changes)\b|atlasdb\.timelock\.attributes\.read_only")
+    looking = {name for name, text in files.items() if says_so.search(text)}
     assert {*files} - looking - NOT_OF_A_PLAYBOOK - OF_OTHERS - OF_THE_CONTROLLER - OF_THE_SERVERS == set(EFFECTS)
 
 
