@@ -124,5 +124,18 @@ options:
     default: 60
 """
 
+    WAIT = r"""
+options:
+  wait:
+    description:
+      - With V(false) the module returns at once, with C(under_way=true) and no proof, and the node does the work in the
+        background. So more nodes can be on their way than Ansible has forks.
+      - Then call the module again with the same options, and with V(true). That call waits for the work, reports its
+        changes or its refusal, and takes the proofs. If the work was cut short, it does the rest.
+    type: bool
+    default: true
+    version_added: 0.4.0
+"""
+
     DOCUMENTATION = NAMES + _SERVICE
     EFFECTS = RUN + _LOCK_TIMEOUT

@@ -79,6 +79,7 @@ options:
 extends_documentation_fragment:
   - atlasdb.timelock.node
   - atlasdb.timelock.node.effects
+  - atlasdb.timelock.node.wait
 attributes:
   check_mode:
     support: full
@@ -169,7 +170,7 @@ proofs:
   type: list
   elements: dict
 seconds:
-  description: How long the call took, by the controller's clock.
+  description: How long the call took, by the controller's clock, or the work in the background if that took longer.
   returned: always
   type: float
   version_added: 0.3.0

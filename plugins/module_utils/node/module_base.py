@@ -2,11 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the node modules share: their options, and how they return a result or a refusal."""
+"""What the node modules share: their options, their turn at the node, and how they return a result or a refusal."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+import contextlib
+import importlib
+import os
+from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from typing import NamedTuple
 
@@ -15,6 +18,8 @@ from ansible.module_utils.basic import AnsibleModule
 from ..refusal import Refusal
 from .files import disk
 from .files.epoch import Run
+from .files.lock import WARNINGS, Call, node_lock
+from .files.names import Beside
 from .managers.by_name import MANAGERS
 
 
@@ -69,6 +74,39 @@ def run_of(parameters: dict) -> Run:
     """The run that acts."""
     named = {"playbook": parameters["playbook"]} if "playbook" in parameters else {}
     return Run(parameters["service_name"], parameters["epoch"], parameters["run_id"], parameters["operator"], **named)
+
+
+@contextlib.contextmanager
+def locked(beside: Beside, module: AnsibleModule, result: dict) -> Iterator[bool]:
+    """Do the block under the node's lock, and give the warnings that it has put into ``result``.
+
+    With the option ``wait: false`` the module returns as soon as it has the lock, and the block runs in the background.
+    Yields as ``node_lock`` does.
+    """
+    parameters, pid = module.params, os.getpid()
+    work = " ".join(str(parameters.get(name)) for name in ("epoch", "state", "start"))
+    detach = None if parameters.get("wait", True) else partial(_detach, module)
+    call = Call(parameters["run_id"], parameters["lock_timeout"], parameters.get("call_id"), work, detach)
+    try:
+        with node_lock(beside, call, result) as is_done:
+            yield is_done
+    finally:
+        if os.getpid() != pid:
+            os._exit(0)
+        for warning in result.pop(WARNINGS, []):
+            module.warn(warning)
+
+
+def _detach(module: AnsibleModule) -> None:
+    """Exit the module, and return in a process that has its lock, and outlives the connection."""
+    # The probe imports this at its first use. By then Ansible has deleted the module's code.
+    importlib.import_module(".processes.health", __package__)
+    if os.fork():
+        module.exit_json(changed=False, under_way=True)
+    os.setsid()
+    null = os.open(os.devnull, os.O_RDWR)
+    for descriptor in (0, 1, 2):
+        os.dup2(null, descriptor)
 
 
 def run_operation(operation: Operation, **more_options: dict) -> None:

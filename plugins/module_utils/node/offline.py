@@ -10,7 +10,7 @@ import contextlib
 import os
 import signal
 import time
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 
 from ..addresses import Endpoints
 from ..refusal import Refusal
@@ -220,9 +220,17 @@ def _is_gone(node: Node, seen: dict, command: Command, deadline: float, restarts
             if node.probe.is_restarted(look, seen):
                 _end_restarted(look, restarts)
                 pause = _FIRST_POLL_SECONDS
-            time.sleep(pause)
+            _sleep_while_alive(node, look.processes, pause)
         pause = min(2 * pause, _LAST_POLL_SECONDS)
     return False
+
+
+def _sleep_while_alive(node: Node, processes: Collection[Process], seconds: float) -> None:
+    """A look reads every process of the host. Asking for a known one is cheap, and notices its end sooner."""
+    until = time.monotonic() + seconds
+    time.sleep(_FIRST_POLL_SECONDS)
+    while time.monotonic() < until and (not processes or any(node.processes.get(one.pid) for one in processes)):
+        time.sleep(_FIRST_POLL_SECONDS)
 
 
 def _end_restarted(look: Look, restarts: Restarts) -> None:

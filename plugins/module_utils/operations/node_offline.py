@@ -12,15 +12,16 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..addresses import Endpoints
 from ..node.files.epoch import MIGRATE, REHEARSE, RENAME, REPAIR, REVERSE, SERVER_LIST, obey, require_current
-from ..node.files.lock import node_lock
+from ..node.files.lock import WARNINGS
 from ..node.hold_trial import try_hold
-from ..node.module_base import Operation, effect_arguments, run_of
+from ..node.module_base import Operation, effect_arguments, locked, run_of
 from ..node.node import Node
 from ..node.offline import PAUSE_IT, Restarts, go_offline, prove, recall, would_change
 
 ARGUMENT_SPEC = {
     **effect_arguments(),
     "state": {"type": "str", "choices": ["offline", "proved", "held", "tried"], "default": "offline"},
+    "wait": {"type": "bool", "default": True},
     "kvs_ports": {"type": "list", "elements": "int", "default": []},
     "kvs_addresses": {"type": "list", "elements": "str", "default": []},
     "planned": {"type": "list", "elements": "dict", "default": []},
@@ -50,14 +51,14 @@ def node_offline(module: AnsibleModule, result: dict) -> None:
         require_current(node.install, run)
         result["changed"] = state == "tried" or (state != "proved" and would_change(node, stop, planned))
         return
-    with node_lock(node.install, run.run_id, parameters["lock_timeout"], parameters.get("call_id"), result):
+    with locked(node.install, module, result) as is_done:
         obey(node.install, run, holds=state in ("offline", "held"))
         restarts = Restarts(node)
         if state in ("proved", "tried"):
             recall(node, result)
         else:
             go_offline(node, run, result, stop, planned, parameters["atlasdb_version"], restarts)
-        if state == "tried":
+        if state == "tried" and not is_done:
             result["changed"] = True
             try_hold(node)
         if state == "held":
@@ -68,7 +69,7 @@ def node_offline(module: AnsibleModule, result: dict) -> None:
         if restarts.pids:
             result["changed"] = True
             result["noticed"].append(restarts.found)
-            module.warn(f"{restarts.found} That has ended, and the node is held. {PAUSE_IT}")
+            result[WARNINGS] = [f"{restarts.found} That has ended, and the node is held. {PAUSE_IT}"]
 
 
 OPERATION = Operation(ARGUMENT_SPEC, node_offline)

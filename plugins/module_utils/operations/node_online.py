@@ -12,9 +12,9 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..node.commands import environment as kept_environment
 from ..node.files.epoch import Run, obey, require_current
-from ..node.files.lock import node_lock
+from ..node.files.lock import WARNINGS
 from ..node.files.rewriting import SETTINGS
-from ..node.module_base import Operation, effect_arguments, run_of
+from ..node.module_base import Operation, effect_arguments, locked, run_of
 from ..node.node import Node
 from ..node.offline import PAUSE_IT, Restarts
 from ..node.online import Starting, prove_configured, put_back, require_handover, switch_in, wants_start
@@ -29,6 +29,7 @@ ARGUMENT_SPEC = {
         "options": {"install": {"type": "str", "required": True}, "runtime": {"type": "str"}},
     },
     "start": {"type": "bool", "default": True},
+    "wait": {"type": "bool", "default": True},
     "log_path": {"type": "path"},
 }
 
@@ -45,21 +46,22 @@ def node_online(module: AnsibleModule, result: dict) -> None:
         result["switched"] = result["changed"] = _change(node, run, parameters, restarts, effects=False)
         result["started"] = parameters["start"] and result["switched"]
         return
-    with node_lock(node.install, run.run_id, parameters["lock_timeout"], parameters.get("call_id"), result):
+    with locked(node.install, module, result):
         obey(node.install, run)
         result["switched"] = result["changed"] = _change(node, run, parameters, restarts, effects=True)
-        result.update(started=False, proof=None, proofs=[])
+        result.update({"started": False, "proof": None, "proofs": [], WARNINGS: []})
         if parameters["start"] and wants_start(node, parameters["state"]):
-            _start(node, module, began, result, restarts)
+            _start(node, parameters, began, result, restarts)
             kept_environment.take_off_disk(node)
         elif parameters["state"] == "timelock":
             result["elapsed_at_proof"] = time.monotonic() - began
             result["proofs"] = [prove_configured(node, restarts)]
         elif not wants_start(node, parameters["state"]):
             kept_environment.take_off_disk(node)
-    if restarts.pids:
-        result["changed"] = True
-        module.warn(f"{restarts.found} That has ended, since it began while the node was held. {PAUSE_IT}")
+        if restarts.pids:
+            result["changed"] = True
+            ended = "That has ended, since it began while the node was held."
+            result[WARNINGS].append(f"{restarts.found} {ended} {PAUSE_IT}")
 
 
 def _change(node: Node, run: Run, parameters: dict, restarts: Restarts, effects: bool) -> bool:
@@ -68,8 +70,7 @@ def _change(node: Node, run: Run, parameters: dict, restarts: Restarts, effects:
     return put_back(node, run, effects, parameters["state"] == "kept", restarts)
 
 
-def _start(node: Node, module: AnsibleModule, began: float, result: dict, restarts: Restarts) -> None:
-    parameters = module.params
+def _start(node: Node, parameters: dict, began: float, result: dict, restarts: Restarts) -> None:
     endpoints = parameters["timelock_endpoints"] if parameters["state"] == "timelock" else []
     starting = Starting(node, endpoints, parameters["log_path"] or "", restarts)
     is_down = starting.is_needed()
@@ -81,9 +82,10 @@ def _start(node: Node, module: AnsibleModule, began: float, result: dict, restar
         result.update(started=starting.started, changed=result["changed"] or starting.started)
         result["rewritten"] = [one._asdict() for one in starting.rewritten]
     if warning := starting.started and starting.other_user(result["proof"]):
-        module.warn(warning)
+        result[WARNINGS].append(warning)
     for one in starting.rewritten:
-        module.warn(f"The start of {node.service.name} has rewritten {one.path}, with {SETTINGS[one.how]} settings.")
+        rewritten = f"has rewritten {one.path}, with {SETTINGS[one.how]} settings"
+        result[WARNINGS].append(f"The start of {node.service.name} {rewritten}.")
     result["elapsed_at_proof"] = moment - began
     result["proofs"] = [result["proof"]]
 

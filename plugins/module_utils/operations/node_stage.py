@@ -14,8 +14,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ..node import staging
 from ..node.files import disk, hold
 from ..node.files.epoch import Run, obey, require_current
-from ..node.files.lock import node_lock
-from ..node.module_base import Operation, effect_arguments, run_of
+from ..node.module_base import Operation, effect_arguments, locked, run_of
 from ..node.node import Node
 from ..node.validation import NewFiles, validate
 
@@ -46,7 +45,7 @@ def node_stage(module: AnsibleModule, result: dict) -> None:
         require_current(node.install, run)
         _stage(node, run, parameters, content, runtime_content, result, effects=False)
         return
-    with node_lock(node.install, run.run_id, parameters["lock_timeout"], parameters.get("call_id"), result):
+    with locked(node.install, module, result):
         obey(node.install, run)
         _stage(node, run, parameters, content, runtime_content, result, effects=True)
 

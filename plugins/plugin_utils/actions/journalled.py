@@ -73,7 +73,9 @@ class TaskJournal:
         try:
             result = perform()
         finally:
-            self._write(journal.entry(effect, who, result))
+            # The call that waits for an effect in the background writes its end.
+            if not result.get("under_way"):
+                self._write(journal.entry(effect, who, result))
         return result
 
     def _write(self, line: Result) -> None:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import time
 
+from ...module_utils.node.files.lock import BACKGROUND_SECONDS
 from .timed_action import TimedAction
 
 
@@ -19,7 +20,8 @@ class ProvingAction(TimedAction):
     def run(self, tmp=None, task_vars=None):
         began = time.monotonic()
         result = super().run(tmp, task_vars)
-        return {**result, "seconds": round(time.monotonic() - began, 3)}
+        seconds = max(time.monotonic() - began, result.pop(BACKGROUND_SECONDS, 0.0))
+        return {**result, "seconds": round(seconds, 3)}
 
     def stamped(self, result: dict, taken: dict, task_vars: dict) -> dict:
         arguments = self._task.args

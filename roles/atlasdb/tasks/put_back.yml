@@ -2,17 +2,26 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Put the old configuration back, and start the node where it ran before
+- name: Tell the node to go back, before any is waited for
   atlasdb.timelock.node_online:
-    state: "{{ 'kept' if atlasdb_reverse | default(false) else 'embedded' }}"
-    path: "{{ atlasdb_config_path }}"
-    runtime_path: "{{ atlasdb_runtime_config_path or omit }}"
-    service_name: "{{ atlasdb_service_name }}"
-    service: "{{ atlasdb_service }}"
-    log_path: "{{ atlasdb_log_path or omit }}"
-    epoch: "{{ atlasdb_run.epoch }}"
-    run_id: "{{ atlasdb_run.run_id }}"
-    operator: "{{ atlasdb_run.operator }}"
+    wait: false
+    <<: &options
+      state: "{{ 'kept' if atlasdb_reverse | default(false) else 'embedded' }}"
+      path: "{{ atlasdb_config_path }}"
+      runtime_path: "{{ atlasdb_runtime_config_path or omit }}"
+      service_name: "{{ atlasdb_service_name }}"
+      service: "{{ atlasdb_service }}"
+      log_path: "{{ atlasdb_log_path or omit }}"
+      epoch: "{{ atlasdb_run.epoch }}"
+      run_id: "{{ atlasdb_run.run_id }}"
+      operator: "{{ atlasdb_run.operator }}"
+  run_once: "{{ not atlasdb_outnumbers_forks }}"
+  when: atlasdb_outnumbers_forks
+  ignore_unreachable: true
+  failed_when: false
+
+- name: Put the old configuration back, and start the node where it ran before
+  atlasdb.timelock.node_online: *options
   register: atlasdb_put_back
   ignore_unreachable: true
   ignore_errors: true

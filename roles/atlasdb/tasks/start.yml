@@ -2,22 +2,31 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Switch the configuration, start the node, and prove that it serves
+- name: Tell the node to start, before any is waited for
   atlasdb.timelock.node_online:
-    state: timelock
-    path: "{{ atlasdb_config_path }}"
-    runtime_path: "{{ atlasdb_runtime_config_path or omit }}"
-    service_name: "{{ atlasdb_service_name }}"
-    service: "{{ atlasdb_service }}"
-    log_path: "{{ atlasdb_log_path or omit }}"
-    timelock_endpoints: >-
-      {{ [] if atlasdb_reverse | default(false) else atlasdb_timelock_block.servers | atlasdb.timelock.endpoints }}
-    # This applies to a node that already has its new files, from an earlier run or by hand.
-    looked_at: "{{ atlasdb_files_looked_at if atlasdb_is_switched | default(false) else omit }}"
-    handover: "{{ atlasdb_handover }}"
-    epoch: "{{ atlasdb_run.epoch }}"
-    run_id: "{{ atlasdb_run.run_id }}"
-    operator: "{{ atlasdb_run.operator }}"
+    wait: false
+    <<: &options
+      state: timelock
+      path: "{{ atlasdb_config_path }}"
+      runtime_path: "{{ atlasdb_runtime_config_path or omit }}"
+      service_name: "{{ atlasdb_service_name }}"
+      service: "{{ atlasdb_service }}"
+      log_path: "{{ atlasdb_log_path or omit }}"
+      timelock_endpoints: >-
+        {{ [] if atlasdb_reverse | default(false) else atlasdb_timelock_block.servers | atlasdb.timelock.endpoints }}
+      # This applies to a node that already has its new files, from an earlier run or by hand.
+      looked_at: "{{ atlasdb_files_looked_at if atlasdb_is_switched | default(false) else omit }}"
+      handover: "{{ atlasdb_handover }}"
+      epoch: "{{ atlasdb_run.epoch }}"
+      run_id: "{{ atlasdb_run.run_id }}"
+      operator: "{{ atlasdb_run.operator }}"
+  run_once: "{{ not atlasdb_outnumbers_forks }}"
+  when: atlasdb_outnumbers_forks
+  ignore_unreachable: true
+  failed_when: false
+
+- name: Switch the configuration, start the node, and prove that it serves
+  atlasdb.timelock.node_online: *options
   register: atlasdb_online
   ignore_unreachable: true
 

@@ -21,3 +21,6 @@ atlasdb_service: >-
 atlasdb_files_looked_at:
   install: "{{ atlasdb_look.content.files.install.sha256 }}"
   runtime: "{{ (atlasdb_look.content.files.runtime or {}).sha256 | default(none) }}"
+# A fork that waits for its node would keep the next node from beginning. So all are told first, with wait: false, and
+# the task that waits reports what goes wrong. Where that is not needed, one node skips the telling for all (run_once).
+atlasdb_outnumbers_forks: "{{ ansible_play_batch | length > ansible_forks }}"

@@ -23,6 +23,8 @@ __all__ = ["lab"]
 
 FIRST = int(os.environ.get("FIRST_SEED", "0"))
 IN_CI, IN_ALL = 2, 108
+WITH_ENOUGH_FORKS = 86
+"""In the later draws, the run that meets the fault has fewer forks than a service of three has nodes."""
 DRAWS = [
     pytest.param(draw, id=str(draw), marks=() if draw.seed < FIRST + IN_CI else pytest.mark.long("draws"))
     for draw in map(Draw.of, range(FIRST, FIRST + IN_ALL))
@@ -99,7 +101,8 @@ def test_a_run_ends_with_the_truth_and_two_printed_commands_bring_every_node_up(
             services.migrate()
         draw.write_inventory(services)
         options = ("-e", f"timelock_rename_to=new-{name}") if draw.procedure == "rename" else ()
-        run = services.begin(procedure.playbook, *options, breakpoints=(draw.moment,))
+        forks = {} if draw.seed < FIRST + WITH_ENOUGH_FORKS else {"ANSIBLE_FORKS": "2"}
+        run = services.begin(procedure.playbook, *options, breakpoints=(draw.moment,), **forks)
         with contextlib.ExitStack() as fault:
             fault.callback(run.kill)
             run.wait_at(draw.moment)

@@ -122,7 +122,8 @@ def _effects_among(tasks):
     for task in tasks:
         for module in (key.removeprefix(COLLECTION) for key in task if key.startswith(COLLECTION)):
             effect = TASKS[task[COLLECTION + STEP]["step"]].effect if module == STEP else module
-            if effect in EFFECTS:
+            # The task that waits has the same effect. test_wide_service.py kills runs between the two.
+            if effect in EFFECTS and task[COLLECTION + module].get("wait", True):
                 yield task["name"], effect
 
 

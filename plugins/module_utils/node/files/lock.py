@@ -11,52 +11,92 @@ import fcntl
 import json
 import os
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from typing import NamedTuple
 
 from ...refusal import Refusal
 from . import disk
 from .names import Beside
 
 _POLL_SECONDS = 0.05
-_EFFECTS = ("changed", "switched", "started")
-"""The keys of a module's result that say what it has done."""
+_SIGNATURE_BYTES = 1 << 20
+WARNINGS = "to_warn_of"
+"""The key of a module's result under which it collects its warnings."""
+BACKGROUND_SECONDS = "seconds_in_background"
+"""The key for how long the work has taken there."""
+_CARRIED = ("changed", "switched", "started", "rewritten", "held", "seen", "noticed", WARNINGS, BACKGROUND_SECONDS)
+"""The keys of a module's result that say what it has done and met. Proofs are always taken anew."""
+
+
+class Call(NamedTuple):
+    """A call of a node module."""
+
+    run_id: str
+    lock_timeout: float
+    id: str | None = None
+    """The same when Ansible repeats the call after a lost connection."""
+    work: str = ""
+    """The same for a call that leaves its work to the background, and for the one that then waits for it."""
+    detach: Callable[[], None] | None = None
+    """Ends the call, and returns in a process of the background."""
 
 
 @contextlib.contextmanager
-def node_lock(beside: Beside, run_id: str, timeout: float, call_id: str | None, result: dict) -> Iterator[None]:
+def node_lock(beside: Beside, call: Call, result: dict) -> Iterator[bool]:
     """Hold the node's lock, and remove the half-written files of a killed module.
 
-    Waits up to ``timeout`` seconds, then raises Refusal operator-locked. The lock belongs to the open file, so a
-    suspended process keeps it. A killed process loses it, unless a service manager command that it started still runs.
+    Waits up to the call's ``lock_timeout``, then raises Refusal operator-locked. The lock belongs to the open file, so
+    a suspended process keeps it. A killed process loses it, unless a service manager command that it started still
+    runs.
 
-    An earlier attempt with the same ``call_id`` has lost its connection. It is awaited for as long as it works, and
-    what it has done is added to ``result``. One that was killed counts as a change.
+    An earlier attempt at the call has lost its connection, or works in the background. It is awaited for as long as it
+    works, and what it has done is added to ``result``. One that was killed counts as a change. Raises the refusal that
+    the background has met, and yields whether the background has done all of the work.
     """
-    descriptor = _acquire(beside, timeout, call_id)
+    descriptor = _acquire(beside, call)
     try:
-        earlier = _earlier_attempt(descriptor, call_id)
-        done = earlier.get("done", ["changed"]) if earlier else []
-        signature = {"pid": os.getpid(), "run_id": run_id, "call_id": call_id}
+        earlier = _earlier_attempt(descriptor, call)
+        done = earlier.get("done", {"changed": True}) if earlier else {}
+        if call.detach:
+            call.detach()
+        signature = {"pid": os.getpid(), "run_id": call.run_id, "call_id": call.id, "left": call.detach and call.work}
         _sign(descriptor, beside, signature)
         for path in beside.leftovers():
             disk.discard(path)
+        end: dict = {}
+        began = time.monotonic()
         try:
-            yield
+            if "refusal" in earlier:
+                raise Refusal(*earlier["refusal"])
+            yield "succeeded" in earlier
+            end = {"succeeded": True}
+        except Refusal as refusal:
+            end = {"refusal": [refusal.code, refusal.found, refusal.do]}
+            raise
         finally:
-            result.update(dict.fromkeys(done, True))
+            result.update({key: value for key, value in done.items() if not result.get(key)})
+            if call.detach:
+                result.setdefault(BACKGROUND_SECONDS, time.monotonic() - began)
+            done = {key: result[key] for key in _CARRIED if result.get(key)}
             with contextlib.suppress(Refusal):  # the work is done, also if the disk is full now
-                _sign(descriptor, beside, {**signature, "done": [key for key in _EFFECTS if result.get(key)]})
+                _sign(descriptor, beside, {**signature, "done": done, **(end if call.detach else {})})
     finally:
         os.close(descriptor)
 
 
-def _earlier_attempt(descriptor: int, call_id: str | None) -> dict:
-    """The lock's signature if it is one of the same call, else nothing."""
-    content = os.pread(descriptor, 4096, 0)
+def _signature(descriptor: int) -> dict:
     with contextlib.suppress(ValueError):  # it is being written
-        if call_id and call_id.encode() in content:
-            return json.loads(content)
+        if isinstance(signature := json.loads(os.pread(descriptor, _SIGNATURE_BYTES, 0)), dict):
+            return signature
     return {}
+
+
+def _earlier_attempt(descriptor: int, call: Call) -> dict:
+    """The lock's signature if it is one of the same call, or of the same work in the background; else nothing."""
+    signature = _signature(descriptor)
+    is_repeated = call.id and signature.get("call_id") == call.id
+    is_left = call.work and (signature.get("run_id"), signature.get("left")) == (call.run_id, call.work)
+    return signature if is_repeated or is_left else {}
 
 
 def _sign(descriptor: int, beside: Beside, signature: dict) -> None:
@@ -67,7 +107,8 @@ def _sign(descriptor: int, beside: Beside, signature: dict) -> None:
         raise disk.not_writable(beside.lock, error) from error
 
 
-def _acquire(beside: Beside, timeout: float, call_id: str | None) -> int:
+def _acquire(beside: Beside, call: Call) -> int:
+    timeout = call.lock_timeout
     deadline = time.monotonic() + timeout
     while True:
         try:
@@ -79,7 +120,7 @@ def _acquire(beside: Beside, timeout: float, call_id: str | None) -> int:
             if _is_still_there(descriptor, beside.lock):
                 return descriptor
         except BlockingIOError:
-            earlier = _earlier_attempt(descriptor, call_id)
+            earlier = _earlier_attempt(descriptor, call)
             if earlier and os.path.exists(f"/proc/{earlier['pid']}"):
                 deadline = time.monotonic() + max(timeout, 1)
             if time.monotonic() >= deadline:

@@ -54,8 +54,8 @@ def plan_lines(
     lines += [*plan["expected"]["lines"], *plan["rehearsal_lines"]]
     if widest > forks:
         lines.append(
-            f"Warning: the largest wave has {widest} nodes, and Ansible has {forks} forks: its nodes stop and start one"
-            " after another, which makes the outage longer. Use --forks."
+            f"The largest wave has {widest} nodes, and Ansible has {forks} forks. So all nodes are told to stop or"
+            f" start before any is waited for. Hooks run on {forks} nodes at a time."
         )
     unverified = [] if validate_certs else ["TimeLock"]
     unverified += [f"the store of {name}" for name, service in services.items() if service["trust"] == "off"]
