@@ -18,19 +18,22 @@
   when: timelock_goes_on
 
 - name: (3/7) Read TS
-  ansible.builtin.import_tasks: steps/read.yml
+  ansible.builtin.include_tasks: steps/read.yml
   vars: {timelock_step: read}
-  when: timelock_goes_on
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
 
 - name: (4/7) Fast-forward TimeLock to TS
-  ansible.builtin.import_tasks: steps/fast_forward.yml
+  ansible.builtin.include_tasks: steps/fast_forward.yml
   vars: {timelock_step: fast_forward}
-  when: timelock_goes_on
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
 
 - name: Put back a service that has failed so far
   ansible.builtin.include_tasks: failure/decide.yml
   vars: {timelock_step: put_back}
-  when: timelock_awaits_put_back
+  run_once: "{{ timelock_is_alone and not timelock_has_failed }}"
+  when: [timelock_has_failed, timelock_awaits_put_back]
 
 # The point of no return.
 - name: (5/7) Configure, restart one node, and see how it has migrated
@@ -44,9 +47,10 @@
   when: timelock_goes_on
 
 - name: (7/7) Report
-  ansible.builtin.import_tasks: steps/report.yml
+  ansible.builtin.include_tasks: steps/report.yml
   vars: {timelock_step: report}
-  when: timelock_goes_on
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
 
 - name: After a failure, put the service back or leave it held
   ansible.builtin.include_tasks: failure/decide.yml

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # A migration, in the order of AtlasDB's document. A service that fails a step skips the rest.
-# A step that is one task is imported: an include costs a process for each node, while the service is down.
+# A step of the coordinator is included for that node alone (run_once): each other one would need a process to skip it.
 - name: Begin, unless too many services have failed before
   ansible.builtin.import_tasks: steps/gate.yml
   vars: {timelock_way: migrate}
@@ -19,20 +19,23 @@
   when: timelock_goes_on
 
 - name: (3/9) Read TS
-  ansible.builtin.import_tasks: steps/read.yml
+  ansible.builtin.include_tasks: steps/read.yml
   vars: {timelock_step: read}
-  when: timelock_goes_on
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
 
 - name: (4/9) Fast-forward TimeLock to TS
-  ansible.builtin.import_tasks: steps/fast_forward.yml
+  ansible.builtin.include_tasks: steps/fast_forward.yml
   vars: {timelock_step: fast_forward}
-  when: timelock_goes_on
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
 
 # The point of no return: up to here the nodes can be put back as they were.
 - name: (5/9) Invalidate the old timestamp service
-  ansible.builtin.import_tasks: steps/invalidate.yml
+  ansible.builtin.include_tasks: steps/invalidate.yml
   vars: {timelock_step: invalidate}
-  when: timelock_goes_on
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
 
 - name: Put back a service that has failed so far
   ansible.builtin.include_tasks: failure/decide.yml
@@ -41,9 +44,10 @@
   when: [timelock_has_failed, timelock_awaits_put_back]
 
 - name: (6/9) Read back
-  ansible.builtin.import_tasks: steps/read_back.yml
+  ansible.builtin.include_tasks: steps/read_back.yml
   vars: {timelock_step: read_back}
-  when: timelock_goes_on
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
 
 - name: (7/9) Configure, and restart one node
   ansible.builtin.import_tasks: steps/restart_first.yml
@@ -56,9 +60,10 @@
   when: timelock_goes_on
 
 - name: (9/9) Report
-  ansible.builtin.import_tasks: steps/report.yml
+  ansible.builtin.include_tasks: steps/report.yml
   vars: {timelock_step: report}
-  when: timelock_goes_on
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
 
 - name: After a failure, put the service back or leave it held
   ansible.builtin.include_tasks: failure/decide.yml

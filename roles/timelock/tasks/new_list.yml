@@ -18,9 +18,10 @@
   when: timelock_goes_on
 
 - name: (3/3) Report
-  ansible.builtin.import_tasks: steps/rolling/list_report.yml
+  ansible.builtin.include_tasks: steps/rolling/list_report.yml
   vars: {timelock_step: list_report}
-  when: timelock_goes_on
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
 
 - name: Give a node that served before, and does not with the new list, its former one
   ansible.builtin.include_tasks: steps/rolling/former_list.yml

@@ -18,9 +18,10 @@
   when: timelock_goes_on
 
 - name: (3/6) Read TS
-  ansible.builtin.import_tasks: steps/read.yml
+  ansible.builtin.include_tasks: steps/read.yml
   vars: {timelock_step: read}
-  when: timelock_goes_on
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
 
 - name: (4/6) Try to start the held nodes
   ansible.builtin.include_tasks: steps/rehearsal/try_hold.yml
@@ -33,9 +34,10 @@
   when: timelock_goes_on
 
 - name: (6/6) Report
-  ansible.builtin.import_tasks: steps/rehearsal/rehearsal_report.yml
+  ansible.builtin.include_tasks: steps/rehearsal/rehearsal_report.yml
   vars: {timelock_step: rehearsal_report}
-  when: timelock_goes_on
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
 
 - name: After a failure, put the service back or leave it held
   ansible.builtin.include_tasks: failure/decide.yml

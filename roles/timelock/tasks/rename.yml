@@ -23,24 +23,28 @@
   when: timelock_goes_on
 
 - name: (3/8) Take the last timestamp of the old namespace
-  ansible.builtin.import_tasks: steps/rename_read.yml
+  ansible.builtin.include_tasks: steps/rename_read.yml
   vars: {timelock_step: rename_read}
-  when: timelock_goes_on
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
 
 - name: (4/8) Fast-forward TimeLock to TS
-  ansible.builtin.import_tasks: steps/fast_forward.yml
+  ansible.builtin.include_tasks: steps/fast_forward.yml
   vars: {timelock_step: fast_forward}
-  when: timelock_goes_on
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
 
 - name: (5/8) Read back
   ansible.builtin.include_tasks: steps/rename_read_back.yml
   vars: {timelock_step: rename_read_back}
-  when: timelock_goes_on
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
 
 - name: Put back a service that has failed so far
   ansible.builtin.include_tasks: failure/decide.yml
   vars: {timelock_step: put_back}
-  when: timelock_awaits_put_back
+  run_once: "{{ timelock_is_alone and not timelock_has_failed }}"
+  when: [timelock_has_failed, timelock_awaits_put_back]
 
 # From here on only a rename leads on, or back.
 - name: (6/8) Configure, and restart one node
@@ -54,9 +58,10 @@
   when: timelock_goes_on
 
 - name: (8/8) Report
-  ansible.builtin.import_tasks: steps/report.yml
+  ansible.builtin.include_tasks: steps/report.yml
   vars: {timelock_step: rename_report}
-  when: timelock_goes_on
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
 
 - name: After a failure, put the service back or leave it held
   ansible.builtin.include_tasks: failure/decide.yml

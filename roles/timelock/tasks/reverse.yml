@@ -25,7 +25,8 @@
 - name: Put back a service that has failed so far
   ansible.builtin.include_tasks: failure/decide.yml
   vars: {timelock_step: put_back}
-  when: timelock_awaits_put_back
+  run_once: "{{ timelock_is_alone and not timelock_has_failed }}"
+  when: [timelock_has_failed, timelock_awaits_put_back]
 
 # From here on the service can only finish its rollback.
 - name: (3/7) Configure for embedded timestamps
@@ -36,7 +37,8 @@
 - name: (4/7) Make the bound live, above TimeLock
   ansible.builtin.include_tasks: rollback/restore.yml
   vars: {timelock_step: reverse_restore}
-  when: timelock_goes_on
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
 
 - name: (5/7) Start the nodes
   ansible.builtin.include_tasks: rollback/start.yml
@@ -51,7 +53,8 @@
 - name: (7/7) Open the store, and report
   ansible.builtin.include_tasks: rollback/open_and_report.yml
   vars: {timelock_step: reverse_report}
-  when: timelock_goes_on
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
 
 - name: After a failure, put the service back or leave it held
   ansible.builtin.include_tasks: failure/decide.yml

@@ -18,9 +18,10 @@
   when: timelock_goes_on
 
 - name: (3/3) Report
-  ansible.builtin.import_tasks: steps/rehearsal/rehearsal_report.yml
+  ansible.builtin.include_tasks: steps/rehearsal/rehearsal_report.yml
   vars: {timelock_step: rehearsal_report}
-  when: timelock_goes_on
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
 
 - name: After a failure, put the service back or leave it held
   ansible.builtin.include_tasks: failure/decide.yml

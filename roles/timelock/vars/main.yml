@@ -79,6 +79,13 @@ timelock_namespace: "{{ timelock_known.namespace }}"
 timelock_of_coordinator: "{{ hostvars[timelock_coordinator] }}"
 # Ansible drops a node that does not answer in a hook. Without its coordinator a service takes no further step.
 timelock_goes_on: "{{ timelock_has_begun and not timelock_has_failed and timelock_coordinator in ansible_play_hosts }}"
+# A step of the coordinator needs the other nodes only to look at the store's hosts, or to renew their proofs.
+timelock_needs_all: >-
+  {{ timelock_step in ['invalidate', 'read_back', 'rename_read_back'] and timelock_settings.view.kind == 'hosts'
+     or timelock_step == 'invalidate' and not timelock_are_young }}
+timelock_are_young: "{{ timelock_of_coordinator.timelock_forwarded.young | default(true) }}"
+timelock_takes_part: "{{ timelock_goes_on and (timelock_is_coordinator or timelock_needs_all) }}"
+timelock_is_for_one: "{{ timelock_is_alone and not timelock_needs_all }}"
 timelock_awaits_put_back: >-
   {{ timelock_has_failed and timelock_coordinator in ansible_play_hosts
      and timelock_of_coordinator.timelock_left | default(none) is falsy }}

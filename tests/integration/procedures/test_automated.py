@@ -54,7 +54,7 @@ def test_clients_migrate_themselves_one_node_first_and_are_looked_at(lab, tmp_pa
         run = services.migrate()
         assert "own_migration" in [event["step"] for event in run.events if event["event"] == "task"]
         effects = [event["task"] for event in run.events if event["event"] == "result" and event["changed"]]
-        assert not any("Invalidate the old timestamp service" in task for task in effects), effects
+        assert not any("Invalidate the store at TS" in task for task in effects), effects
         _report, page = services.report()
         assert page.count("Its namespace moves") == 1, page
         assert "The old timestamp service was invalidated, on condition" not in page

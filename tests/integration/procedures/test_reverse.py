@@ -332,7 +332,7 @@ def test_a_node_whose_embedded_file_was_mended_is_started_beside_one_that_serves
 def test_of_one_who_goes_forward_and_one_who_goes_back_at_once_exactly_one_proceeds(lab, tmp_path):
     """Of a service that was left invalidated, so that both may."""
     locking = moment_of("before", "prepare", "Take the service's lock")
-    invalidated = moment_of("after", "invalidate", "Invalidate the old timestamp service")
+    invalidated = moment_of("after", "invalidate", "Invalidate the store at TS")
     with fleet(lab, tmp_path, 2, stores=(POSTGRES,)) as services, contextlib.ExitStack() as ending:
         services.set(timelock_quiet_seconds=1)
         killed = services.begin("migrate.yml", breakpoints=(invalidated,))

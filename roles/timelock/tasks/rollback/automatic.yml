@@ -35,7 +35,8 @@
 - name: (5/8) Make the bound live, above TimeLock
   ansible.builtin.include_tasks: rollback/restore.yml
   vars: {timelock_step: reverse_restore}
-  when: timelock_goes_on
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
 
 - name: (6/8) Start the nodes
   ansible.builtin.include_tasks: rollback/start.yml
@@ -50,7 +51,8 @@
 - name: (8/8) Open the store, and report
   ansible.builtin.include_tasks: rollback/open_and_report.yml
   vars: {timelock_step: reverse_report}
-  when: timelock_goes_on
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
 
 - name: Leave the service held if that has failed too
   ansible.builtin.include_tasks: failure/decide.yml

@@ -10,7 +10,6 @@
       delegate_to: "{{ timelock_delegate }}"
       become: false
       register: timelock_opened
-      when: timelock_is_coordinator
 
     - name: Write down the end, and give the lock back
       atlasdb.timelock.handover_step:
@@ -18,7 +17,6 @@
       delegate_to: "{{ timelock_delegate }}"
       become: false
       register: timelock_released
-      when: timelock_is_coordinator
   rescue:
     - name: Note what went wrong
       ansible.builtin.import_tasks: failure/note.yml

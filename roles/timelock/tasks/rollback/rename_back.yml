@@ -28,19 +28,22 @@
   when: timelock_goes_on
 
 - name: (4/8) Take the last timestamp of the old namespace
-  ansible.builtin.import_tasks: steps/rename_read.yml
+  ansible.builtin.include_tasks: steps/rename_read.yml
   vars: {timelock_step: rename_read}
-  when: timelock_goes_on
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
 
 - name: (5/8) Fast-forward TimeLock to TS
-  ansible.builtin.import_tasks: steps/fast_forward.yml
+  ansible.builtin.include_tasks: steps/fast_forward.yml
   vars: {timelock_step: fast_forward}
-  when: timelock_goes_on
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
 
 - name: (6/8) Read back
   ansible.builtin.include_tasks: steps/rename_read_back.yml
   vars: {timelock_step: rename_read_back}
-  when: timelock_goes_on
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
 
 - name: (7/8) Configure, and restart one node
   ansible.builtin.import_tasks: steps/restart_first.yml
@@ -48,9 +51,10 @@
   when: timelock_goes_on
 
 - name: (8/8) Report
-  ansible.builtin.import_tasks: steps/report.yml
+  ansible.builtin.include_tasks: steps/report.yml
   vars: {timelock_step: rename_report}
-  when: timelock_goes_on
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
 
 - name: Leave the service held if that has failed too
   ansible.builtin.include_tasks: failure/decide.yml

@@ -10,7 +10,6 @@
       delegate_to: "{{ timelock_delegate }}"
       become: false
       register: timelock_restored
-      when: timelock_is_coordinator
 
     - name: Read it back, and raise it where TimeLock has come near to it meanwhile
       atlasdb.timelock.handover_step:
@@ -18,14 +17,13 @@
       delegate_to: "{{ timelock_delegate }}"
       become: false
       register: timelock_read_back
-      when: timelock_is_coordinator
 
     - name: Let the old login in again, which the embedded configuration carries
       atlasdb.timelock.handover_step:
         step: let_in
       delegate_to: "{{ timelock_delegate }}"
       become: false
-      when: timelock_is_coordinator and timelock_known.plan.fence is truthy
+      when: timelock_known.plan.fence is truthy
   rescue:
     - name: Note what went wrong
       ansible.builtin.import_tasks: failure/note.yml

@@ -4,13 +4,12 @@
 ---
 - name: Fast-forward
   block:
-    - name: "{{ timelock_title }}"
+    - name: Bring the namespace above TS
       atlasdb.timelock.handover_step:
         step: fast_forward
       delegate_to: "{{ timelock_delegate }}"
       become: false
       register: timelock_forwarded
-      when: timelock_is_coordinator
   rescue:
     - name: Note what went wrong
       ansible.builtin.import_tasks: failure/note.yml

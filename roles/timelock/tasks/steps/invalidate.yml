@@ -7,12 +7,10 @@
     - name: Renew old proofs, or look at the hosts of the store
       ansible.builtin.include_tasks: "{{ 'plan/probe_store_hosts' if timelock_are_young else 'steps/stop_again' }}.yml"
       vars:
-        timelock_are_young: "{{ timelock_of_coordinator.timelock_forwarded.young | default(true) }}"
         timelock_store_wait: "{{ timelock_known.session_wait }}"
-      run_once: "{{ timelock_is_alone and not (timelock_settings.view.kind == 'hosts' or not timelock_are_young) }}"
-      when: timelock_settings.view.kind == 'hosts' or not timelock_are_young
+      when: timelock_needs_all
 
-    - name: "{{ timelock_title }}"
+    - name: Invalidate the store at TS
       atlasdb.timelock.handover_step:
         step: invalidate
       delegate_to: "{{ timelock_delegate }}"

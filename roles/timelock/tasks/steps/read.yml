@@ -4,13 +4,12 @@
 ---
 - name: Read TS
   block:
-    - name: "{{ timelock_title }}"
+    - name: Prove that nobody uses the store, and write its bound down
       atlasdb.timelock.handover_step:
         step: read
       delegate_to: "{{ timelock_delegate }}"
       become: false
       register: timelock_bound
-      when: timelock_is_coordinator
   rescue:
     - name: Note what went wrong
       ansible.builtin.import_tasks: failure/note.yml

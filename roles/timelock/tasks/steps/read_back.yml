@@ -7,10 +7,9 @@
     - name: Look at the hosts of the store
       ansible.builtin.include_tasks: plan/probe_store_hosts.yml
       vars: {timelock_store_wait: "{{ timelock_known.session_wait }}"}
-      run_once: "{{ timelock_is_alone and not (timelock_settings.view.kind == 'hosts') }}"
-      when: timelock_settings.view.kind == 'hosts'
+      when: timelock_needs_all
 
-    - name: "{{ timelock_title }}"
+    - name: See that the store is invalidated, and TimeLock above TS
       atlasdb.timelock.handover_step:
         step: read_back
       delegate_to: "{{ timelock_delegate }}"

@@ -4,13 +4,12 @@
 ---
 - name: Take the last timestamp of the old namespace
   block:
-    - name: "{{ timelock_title }}"
+    - name: Take the last timestamp, and write it down
       atlasdb.timelock.handover_step:
         step: rename_read
       delegate_to: "{{ timelock_delegate }}"
       become: false
       register: timelock_bound
-      when: timelock_is_coordinator
   rescue:
     - name: Note what went wrong
       ansible.builtin.import_tasks: failure/note.yml

@@ -7,7 +7,7 @@
     - name: Look at the hosts of the store
       ansible.builtin.include_tasks: plan/probe_store_hosts.yml
       vars: {timelock_store_wait: "{{ timelock_known.session_wait }}"}
-      when: timelock_settings.view.kind == 'hosts'
+      when: timelock_needs_all
 
     - name: Refuse to start anything unless the new namespace is above the old one, which nobody uses
       atlasdb.timelock.handover_step:

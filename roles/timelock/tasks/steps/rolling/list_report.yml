@@ -4,13 +4,12 @@
 ---
 - name: Report
   block:
-    - name: "{{ timelock_title }}"
+    - name: Write down the end, and give the lock back
       atlasdb.timelock.handover_step:
         step: list_report
       delegate_to: "{{ timelock_delegate }}"
       become: false
       register: timelock_released
-      when: timelock_is_coordinator
   rescue:
     - name: Note what went wrong
       ansible.builtin.import_tasks: failure/note.yml

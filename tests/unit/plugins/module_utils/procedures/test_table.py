@@ -78,10 +78,21 @@ def test_every_step_is_skipped_after_a_failure_and_notes_its_own_by_one_rescue(w
         if entry["vars"]["timelock_step"] != steps.PUT_BACK:
             imported = entry.get("ansible.builtin.import_tasks")
             (step,) = tasks(imported or entry["ansible.builtin.include_tasks"])
-            assert entry["when"] == "timelock_goes_on"
+            assert entry["when"] == ("timelock_takes_part" if "run_once" in entry else "timelock_goes_on")
             assert [task["ansible.builtin.import_tasks"] for task in step["rescue"]] == ["failure/note.yml"]
             # Ansible prints the name of an include, and not that of an import.
             assert ("{{ timelock_title }}" in [task["name"] for task in step["block"]]) == bool(imported)
+
+
+@pytest.mark.parametrize("way", steps.PROCEDURES)
+def test_only_a_step_that_has_no_task_for_a_node_is_included_for_the_coordinator_alone(way):
+    """The include is run once, and never the step: Ansible would fail every node with it."""
+    for entry in (entry for entry in entries(way) if entry.get("when") == "timelock_takes_part"):
+        (step,) = tasks(entry["ansible.builtin.include_tasks"])
+        of_nodes = [task for task in step["block"] if "atlasdb.timelock.handover_step" not in task]
+        assert {task["when"] for task in of_nodes} <= {"timelock_needs_all"}
+        assert all(task["when"] == "timelock_is_coordinator" for task in step["block"][1:] if of_nodes)
+        assert not any("run_once" in task for task in step["block"])
 
 
 def test_the_role_calls_every_task_of_the_table_and_no_other():
