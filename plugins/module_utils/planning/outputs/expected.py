@@ -31,6 +31,10 @@ _ADDED = _Times(outage=2.0, whole=5.0)
 They are the controller's work, which takes longer when services compete for its processors. A restart does not.
 """
 
+_NODES_IN_ADDED = 3
+_ADDED_BY_A_NODE = _Times(outage=0.4, whole=1.5)
+"""What each further node adds: all nodes stop and start side by side, but the controller calls one after another."""
+
 _PROCESSORS_OF_ONE = 1.7
 """The processors that the work for one service keeps busy, from the same page."""
 
@@ -80,12 +84,13 @@ def format_duration(seconds: float) -> str:
 
 def _by_restart(plans: dict, restarts: Mapping, together: Collection) -> dict:
     """Where one node starts before the others, a service with several nodes waits for two restarts."""
-    starts = {name: 1 if name in together else min(len(plan["nodes"]), 2) for name, plan in plans.items()}
-    return {
-        name: _Times(restarts[name] + _ADDED.outage, restarts[name] * starts[name] + _ADDED.whole)
-        for name in plans
-        if restarts.get(name)
-    }
+    times = {}
+    for name in filter(restarts.get, plans):
+        nodes = len(plans[name]["nodes"])
+        starts, further = 1 if name in together else min(nodes, 2), max(0, nodes - _NODES_IN_ADDED)
+        added = _Times(*(fixed + further * each for fixed, each in zip(_ADDED, _ADDED_BY_A_NODE)))
+        times[name] = _Times(round(restarts[name] + added.outage, 1), restarts[name] * starts + added.whole)
+    return times
 
 
 def _by_rehearsal(plans: dict, together: Collection) -> dict:

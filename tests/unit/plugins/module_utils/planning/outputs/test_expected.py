@@ -69,6 +69,12 @@ def test_nodes_that_start_together_wait_for_one_restart_and_not_for_two():
     assert told(**restarts)["run_seconds"] - told(together={"orders"}, **restarts)["run_seconds"] == 60
 
 
+def test_a_wide_service_is_down_for_one_restart_and_the_calls_of_its_nodes():
+    wide = {"orders": {**SERVICES["orders"], "nodes": [f"orders-{number}" for number in range(13)]}}
+    found = expected_times(wide, {"at_once": 1, "sizes": [13]}, [], {"orders": 20}, datetime.now(), ())
+    assert found["outage_seconds"] == {"orders": 26}
+
+
 def test_side_by_side_the_others_wait_for_a_canary():
     assert told(report(orders=4, users=6), at_once=2, sizes=[1, 2])["run_seconds"] == 14 + 16
 
