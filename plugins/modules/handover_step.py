@@ -274,6 +274,10 @@ left:
   description: The namespace that the service leaves, as M(atlasdb.timelock.timelock_info) returns it.
   returned: for O(step=quiet_stop) and O(step=rename_read), unless TimeLock is lost
   type: dict
+idle:
+  description: RV(left) and RV(written) of an idle period that is under way. A rollback or a rename goes on with it.
+  returned: for O(step=prepare), O(step=read_back), O(step=rename_read_back) and O(step=let_migrate)
+  type: dict
 written:
   description: The state of the store, with the last timestamp that clients recorded.
   returned: for O(step=quiet_stop), where the store may not show every client

@@ -80,6 +80,7 @@ def known_so_far(settings: Mapping, nodes: Sequence[Mapping]) -> dict:
         "kvs": probes[0].get("kvs", {}),
         "obeyed_epoch": max((facts.get("probe", {}).get("epoch") or {}).get("epoch", 0) for facts in probes),
         "epoch": lock.get("epoch", 0),
+        "idle": (coordinator.get("timelock_intent") or coordinator.get("timelock_given_up") or {}).get("idle"),
     }
     if "epoch" in lock:
         operator = f"{lock['holder']['user']}@{lock['holder']['host']}"

@@ -20,6 +20,7 @@ from .coordinator import (
     update_record,
 )
 from .given import Given
+from .leave_namespace import idle_from_now, read_store_to_watch
 from .migrate import prove_first_serves
 from .results import FirstStart, MayMigrateItself
 
@@ -36,7 +37,8 @@ def let_migrate(caller: Coordinator, given: Given) -> MayMigrateItself:
     fresh = ask_timelock(caller, known, kvs_identity=before["identity"], **lock_arguments(known))
     found.fresh_timestamp, found.leader = fresh["fresh_timestamp"], fresh["leader"]
     # The store is read again, since the sessions were checked at a later position than TS was read at.
-    found.store = timestamp_info(caller, kvs=known.kvs)
+    found.store = read_store_to_watch(caller, known, fresh)
+    found.idle = idle_from_now(fresh, found.store)
     require_within_limit(given.plan, seconds_down(known), known.window_limit)
     start = prove_may_migrate_itself(given.plan, Evidence.of(known, found, fresh["timelock_proof"]), before)
     update_record(caller, known, changes={"own_migration": True})

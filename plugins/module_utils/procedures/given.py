@@ -65,6 +65,8 @@ class Known(NamedTuple):
     """The logins of the wave's other services in the same database. They stop together with this one."""
     run: Result | None = None
     """What a node is told of the run, once the lock is taken."""
+    idle: Result | None = None
+    """The ``Idle`` period of the namespace that the service is on, up to the run's last timestamp before the stop."""
     prepared: Outage | None = None
 
     @classmethod

@@ -10,7 +10,7 @@ from typing import Any
 
 from ..operations.timestamp_info import timestamp_info
 from ..run.operation import Result
-from ..timelock.cluster import clocks_ahead
+from ..timelock.cluster import clocks_ahead, is_idle
 from .checks.migration import are_young
 from .coordinator import Coordinator, ask_timelock, lock_arguments, prove_alone, prove_gone
 from .given import Given, Known
@@ -20,7 +20,7 @@ from .results import Idle
 def quiet_stop(caller: Coordinator, given: Given) -> Idle:
     """Prove that no client uses the store or takes timestamps from TimeLock once all nodes are gone.
 
-    The whole idle period passes here, so that an idle client too is found while the service can still be put back. A
+    The idle period ends here, so that an idle client too is found while the service can still be put back. A
     step that is taken again goes on with the period.
     """
     known = given.known
@@ -35,11 +35,40 @@ def quiet_stop(caller: Coordinator, given: Given) -> Idle:
 
 
 def _begin_idle_period(caller: Coordinator, known: Known) -> Idle:
-    began = Idle(left=ask_old_namespace(caller, known))
-    if known.outage.may_miss_clients:
-        ahead = list(clocks_ahead(began.left).values()) if began.left else []
-        began.written = timestamp_info(caller, kvs=known.kvs, written=True, clocks_ahead=ahead)
-    return began
+    """A period that is under way counts if it has watched all that must be watched now, with no node serving.
+
+    A forgotten client may get work only once the others are down.
+    """
+    answer = ask_old_namespace(caller, known)
+    period = idle_period(known, answer)
+    if set(known.plan.up.values()) <= {False} and (period.written or not known.outage.may_miss_clients):
+        return period
+    written = read_store_to_watch(caller, known, answer) if known.outage.may_miss_clients else None
+    return Idle(left=answer, written=written)
+
+
+def idle_period(known: Known, answer: Result | None) -> Idle:
+    """The idle period up to TimeLock's ``answer``. It began at the run's earlier one, if nobody took a timestamp since.
+
+    So the period can pass during a start that fails.
+    """
+    earlier = Idle.of(known.idle)
+    if answer and earlier.left and is_idle(earlier.left, answer):
+        return Idle(left={**answer, "quiet_from": earlier.left["quiet_from"]}, written=earlier.written)
+    return Idle(left=answer)
+
+
+def read_store_to_watch(caller: Coordinator, known: Known, answer: Result | None) -> Result:
+    """The store, with what clients have written if it may not show them all. TimeLock's ``answer`` has its clocks."""
+    if not known.outage.may_miss_clients:
+        return timestamp_info(caller, kvs=known.kvs)
+    ahead = list(clocks_ahead(answer).values()) if answer else []
+    return timestamp_info(caller, kvs=known.kvs, written=True, clocks_ahead=ahead)
+
+
+def idle_from_now(answer: Result, store: Result) -> Result:
+    """The idle period that begins before the first start, for a rollback after it."""
+    return vars(Idle(left=answer, written=store if "written_lately" in store else None))
 
 
 def ask_old_namespace(caller: Coordinator, known: Known, **more: Any) -> Result | None:

@@ -22,7 +22,8 @@ from .coordinator import (
     update_record,
 )
 from .given import Given
-from .results import Bound, FirstStart, Forwarded, HandedOver, Invalidated, ReadBack, Released
+from .leave_namespace import idle_from_now, read_store_to_watch
+from .results import Bound, FirstStart, Forwarded, HandedOver, Idle, Invalidated, ReadBack, Released
 
 
 def read(caller: Coordinator, given: Given) -> Bound:
@@ -82,9 +83,10 @@ def read_back(caller: Coordinator, given: Given) -> HandedOver:
 
 def read_back_both(caller: Coordinator, given: Given, found: ReadBack) -> Result:
     """The handover, provided that the store is invalidated, TimeLock is above it, and no other client has a session."""
-    found.store = timestamp_info(caller, kvs=given.known.kvs)
+    found.store = read_store_to_watch(caller, given.known, Idle.of(given.known.idle).left)
     fresh = ask_timelock(caller, given.known)
     found.fresh_timestamp, found.leader = fresh["fresh_timestamp"], fresh["leader"]
+    found.idle = idle_from_now(fresh, found.store)
     handover = checks.prove_handover(given.plan, found.store, given.bound.store, fresh["fresh_timestamp"])
     found.proofs = prove_alone(caller, given)
     return handover

@@ -16,6 +16,7 @@ from .checks.migration import proofs_of_nodes, require_planned, require_timelock
 from .checks.rollback import require_same_procedure
 from .coordinator import Coordinator, ask_timelock, update_record
 from .given import Given, Known, Part
+from .leave_namespace import idle_period
 from .results import Intent, Lock, Staged
 from .rolling import prepare_list
 
@@ -64,7 +65,9 @@ def _prepare_outage(caller: Coordinator, given: Given, intent: Intent) -> None:
     if plan.rehearsal:
         return
     if plan.highest_issued is None:
-        require_timelock_above(plan, ask_timelock(caller, known, known.left_namespace)["fresh_timestamp"])
+        answer = ask_timelock(caller, known, known.left_namespace)
+        require_timelock_above(plan, answer["fresh_timestamp"])
+        intent.idle = vars(idle_period(known, answer))
     if known.direction == RENAME:
         ask_timelock(caller, known)
 

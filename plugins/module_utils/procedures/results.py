@@ -46,6 +46,7 @@ class Lock(StepResult):
 class Intent(StepResult):
     document: Result = field(default_factory=dict)
     parts: dict[str, Result] = field(default_factory=dict)
+    idle: Result | None = None
 
 
 @dataclass
@@ -92,6 +93,7 @@ class ReadBack(StepResult):
     store: Result = field(default_factory=dict)
     fresh_timestamp: int | None = None
     leader: str | None = None
+    idle: Result | None = None
     proofs: list[Result] = field(default_factory=list)
     accepted_unproven: str | None = None
 

@@ -161,6 +161,11 @@ def wait_until_idle(earlier: dict, seconds: float) -> None:
     time.sleep(max(0.0, seconds - passed))
 
 
+def is_idle(earlier: dict, later: dict) -> bool:
+    """Whether the timestamps of two probes follow each other under one leader, so that nobody else has taken any."""
+    return earlier["leader"] == later["leader"] and later["fresh_timestamp"] == earlier["fresh_timestamp"] + 1
+
+
 def require_idle(earlier: dict, later: dict) -> None:
     """Raise Refusal ``timelock-not-quiet`` if the leader changed or anybody took a timestamp between the two probes.
 
@@ -169,8 +174,8 @@ def require_idle(earlier: dict, later: dict) -> None:
     if earlier["leader"] != later["leader"]:
         found = f"TimeLock's leader changed from {earlier['leader']} to {later['leader']} meanwhile."
         raise Refusal("timelock-not-quiet", found, "Run the playbook again.")
-    taken = later["fresh_timestamp"] - earlier["fresh_timestamp"] - 1
-    if taken:
+    if not is_idle(earlier, later):
+        taken = later["fresh_timestamp"] - earlier["fresh_timestamp"] - 1
         found = f"No node should use the namespace now, but somebody took {taken} timestamps of it between two checks."
         raise Refusal("timelock-not-quiet", found)
 

@@ -169,7 +169,7 @@ argument_specs:
         type: float
         default: 15
         description:
-          - How many seconds C(reverse.yml) and C(rename_namespace.yml) watch the namespace. All nodes are stopped then,
+          - How many seconds C(reverse.yml) and C(rename_namespace.yml) watch the namespace. No node serves then,
             so nobody may take timestamps from it.
       timelock_idle_seconds:
         type: float

@@ -206,3 +206,18 @@ def test_nodes_that_start_together_roll_back_only_if_none_serves(lab, tmp_path):
         assert [services.store(service)[0] for service in (none, one, both)] == [ACTIVE, INVALIDATED, INVALIDATED]
         assert "restart_others" not in run.begun()
         services.assert_clean()
+
+
+@pytest.mark.long("faults")
+def test_the_automatic_rollback_has_watched_timelock_during_the_failed_start(lab, tmp_path):
+    with fleet(lab, tmp_path, 1, rate=2) as services:
+        (node,) = services.nodes
+        services.set(timelock_quiet_seconds=20, atlasdb_start_timeout=20)
+        failed_starts.hang(node)
+        run = services.play("migrate.yml")
+        assert "the run has rolled back" in run.output, run.tail
+        (journal,) = services.reports.glob("*.jsonl")
+        lines = [json.loads(line) for line in journal.read_text().splitlines()]
+        waits = [line["took"] for line in lines if line.get("look") == "timelock" and line["step"] == "quiet_stop"]
+        assert waits and max(waits) < 15
+        services.assert_as_before()

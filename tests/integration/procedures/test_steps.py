@@ -332,6 +332,48 @@ def test_an_idle_client_that_the_store_may_not_show_is_found_by_what_it_writes_d
     assert_refuses(run, step, "timelock-not-quiet")
 
 
+@pytest.mark.parametrize(
+    ("meanwhile", "may_miss_clients", "goes_on"),
+    [
+        (None, (False, False), True),
+        (None, (True, True), True),
+        (None, (False, True), False),
+        ("read_back", (False, False), False),
+        ("prepare", (False, False), False),
+        ("a node serves", (False, False), False),
+    ],
+)
+def test_the_idle_period_passes_during_a_failed_start_unless_somebody_takes_a_timestamp(
+    world, meanwhile, may_miss_clients, goes_on
+):
+    migration = begun(world, "migrate", "read_back")
+    migration.known["may_miss_clients"] = may_miss_clients[0]
+    idle = migration.take("read_back")["idle"]
+    migration.take("unlock")
+    rollback = Run(world, "reverse").until("prepare")
+    rollback.known.update(idle=idle, may_miss_clients=may_miss_clients[1])
+    rollback.plan["up"] = {"orders-1": meanwhile == "a node serves"}
+    if meanwhile == "read_back":
+        world.take_timestamp("orders")
+    rollback.known["idle"] = rollback.take("prepare")["idle"]
+    if meanwhile == "prepare":
+        world.take_timestamp("orders")
+    proved = rollback.take("quiet_stop")
+    assert (proved["left"]["quiet_from"] == idle["left"]["quiet_from"]) == goes_on
+
+
+def test_a_client_that_has_written_into_the_store_during_a_failed_start_is_found(world):
+    migration = begun(world, "migrate", "read_back")
+    migration.known["may_miss_clients"] = True
+    idle = migration.take("read_back")["idle"]
+    migration.take("unlock")
+    world.punch(V)
+    rollback = Run(world, "reverse").until("prepare")
+    rollback.known.update(idle=idle, may_miss_clients=True)
+    rollback.known["idle"] = rollback.take("prepare")["idle"]
+    assert_refuses(rollback, "quiet_stop", "timelock-not-quiet")
+
+
 def test_the_whole_quiet_period_passes_before_any_node_is_configured(world):
     run = begun(world, "reverse", "quiet_stop")
     run.known["quiet_wait"] = 70.0
