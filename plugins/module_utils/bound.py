@@ -48,6 +48,14 @@ class StoreState:
     guarded: bool = False
 
 
+def with_number(state: str, number: int) -> StoreState:
+    """An ACTIVE store with this bound, or an INVALIDATED one with this backup."""
+    problem = out_of_range(number)
+    code = "bound-out-of-range" if problem else None
+    kept = {"bound": number} if state == ACTIVE else {"backup": number}
+    return StoreState(state, code=code, reason=problem, **kept)
+
+
 def parse_number(text: str, name: str) -> int:
     """The timestamp that ``text`` spells in decimal digits.
 

@@ -121,29 +121,21 @@ def read_config(
     """
     if is_hold(install_text.encode(errors="replace")):
         return ClientConfig(mode=HELD)
-    found = {"problems": []}
-    try:
-        texts, where = (install_text, runtime_text), (root, runtime_root)
-        _read(found, texts, names, *where, overrides or {}, version, harmless_keys, java_options)
-    except Refusal as refusal:
-        if refusal.code == "controller-requirements":
-            raise
-        found["problems"].append(Problem(refusal.code, refusal.found, refusal.do))
-    found["problems"] = list(dict.fromkeys(found["problems"]))
-    config = ClientConfig(**found)
-    if not java_options:
-        return config
-    of_files = read_config(
-        install_text,
-        runtime_text,
-        root=root,
-        runtime_root=runtime_root,
-        overrides=overrides,
-        version=version,
-        harmless_keys=harmless_keys,
-        names=names,
-    )
-    return _explained(config, of_files, java_options)
+
+    def read(options: Collection[str]) -> ClientConfig:
+        found = {"problems": []}
+        try:
+            texts, where = (install_text, runtime_text), (root, runtime_root)
+            _read(found, texts, names, *where, overrides or {}, version, harmless_keys, options)
+        except Refusal as refusal:
+            if refusal.code == "controller-requirements":
+                raise
+            found["problems"].append(Problem(refusal.code, refusal.found, refusal.do))
+        found["problems"] = list(dict.fromkeys(found["problems"]))
+        return ClientConfig(**found)
+
+    config = read(java_options)
+    return _explained(config, read(()), java_options) if java_options else config
 
 
 def _explained(running: ClientConfig, of_files: ClientConfig, names: Collection[str]) -> ClientConfig:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from functools import cached_property
-from typing import Any, Callable, Mapping
+from typing import Any, Callable, Iterable, Mapping
 
 from ..bound import ACTIVE, INVALIDATED
 from ..node.files import switching
@@ -541,3 +541,11 @@ def note_accepted(reason: str | None, refusal: Refusal) -> str:
 
 ACCEPTED = "accepted unproven"
 """The prefix of a note that says what was accepted without a proof, and why."""
+
+
+def grouped(pairs: Iterable[tuple]) -> dict:
+    """Each key of the (key, value) ``pairs`` with the list of its values, both in the order of the pairs."""
+    found: dict = {}
+    for key, value in pairs:
+        found.setdefault(key, []).append(value)
+    return found

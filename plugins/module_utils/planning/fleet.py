@@ -12,7 +12,7 @@ from ..refusal import Refusal
 from .checks import fence, inventory, kept_plan
 from .checks.dependents import dependents, depends, unseen, words
 from .checks.shared_files import shared_file_facts
-from .facts import MIGRATE, REFUSED, RENAME, Node, Request, Service, Timelock, config_of
+from .facts import MIGRATE, REFUSED, RENAME, Node, Request, Service, Timelock, config_of, grouped
 from .next_command import next_command
 from .outputs.status import note_lines
 from .procedures import rehearsal
@@ -24,10 +24,7 @@ from .sessions.visibility import clients_of, note_overlooked_clients, other_clie
 
 def alike(diffs: dict) -> list:
     """(nodes, diff) pairs that group the nodes with equal ``diffs``. Nodes without a diff are left out."""
-    found: dict = {}
-    for node, text in diffs.items():
-        if text:
-            found.setdefault(text, []).append(node)
+    found = grouped((text, node) for node, text in diffs.items() if text)
     return [(nodes, text) for text, nodes in found.items()]
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from .facts import HELD, TIMELOCK, Node
+from .facts import HELD, TIMELOCK, Node, grouped
 from .service_plan import ServicePlan
 
 SERVING, NOT_SERVING, DOWN, UNKNOWN = "serving", "not serving", "down", "unknown"
@@ -85,9 +85,7 @@ def describe_nodes(states: Mapping[str, NodeState]) -> str:
 
 def group_by_text(texts: Mapping[str, str]) -> list[tuple[str, str]]:
     """Each of the nodes' ``texts`` once, with the nodes that have it."""
-    groups: dict[str, list[str]] = {}
-    for node, text in texts.items():
-        groups.setdefault(text, []).append(node)
+    groups = grouped((text, node) for node, text in texts.items())
     return [(text, abbreviate_names(nodes)) for text, nodes in groups.items()]
 
 

@@ -6,7 +6,8 @@
 
 from __future__ import annotations
 
-from typing import Callable, Iterable, NamedTuple
+from types import ModuleType
+from typing import Iterable
 
 from ..refusal import Refusal
 from .checks import first_start, node_checks, store_checks, timelock_checks, wall_clock_checks
@@ -22,26 +23,18 @@ _UNSOUND = ("bound-", "store-reactivated", "config-mixed-active", "timelock-behi
 """The prefixes of the codes that indicate a problem with the store."""
 
 
-class Procedure(NamedTuple):
-    """The course and the checks for one direction."""
-
-    course: Callable[[Service], Course]
-    checks: tuple
-
-
-def procedure_for(request: Request) -> Procedure:
-    """The way that a service with this ``request`` goes."""
+def procedure_for(request: Request) -> ModuleType:
+    """The way that a service with this ``request`` goes: a module with its ``course`` and its ``CHECKS``."""
     forward = rehearsal if request.rehearsal else migrate
     ways = {MIGRATE: forward, REVERSE: reverse, RENAME: rename, NEW_LIST: server_list}
-    chosen = new_service if request.is_new else ways[request.direction]
-    return Procedure(chosen.course, chosen.CHECKS)
+    return new_service if request.is_new else ways[request.direction]
 
 
 def plan_service(service: Service, inventory_refusals: Iterable[Refusal | str]) -> dict:
     """The plan, as a dictionary that holds no secret. ``inventory_refusals`` come from the inventory's checks."""
     procedure = procedure_for(service.request)
     course = procedure.course(service)
-    findings = [finding for check in procedure.checks for finding in check(service, course)]
+    findings = [finding for check in procedure.CHECKS for finding in check(service, course)]
     by_inventory = list(inventory_refusals)
     sound = service.state is not None and not _unsound([*by_inventory, *findings])
     refusals = _once([*by_inventory, *node_checks.check_nodes_ready(service, course, sound), *findings])

@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 
 from ..bound import ACTIVE
 from ..planning.facts import REHEARSED, REVERSED
-from ..planning.outputs.verdict import FAILED, LISTED, MIGRATED, RENAMED
+from ..planning.outputs.verdict import FAILED, LISTED, MIGRATED, RENAMED, as_text
 from ..procedures.table import PUT_BACK
 from ..proofs import SERVING
 from ..run import journal
@@ -51,9 +51,9 @@ def ended(lines: list, plan: dict, earlier: Sequence[Part] = ()) -> dict:
     failed = effects[-1]["came"] not in DONE or any(line["step"] == PUT_BACK for line in effects)
     told: dict = {"outcome": _OUTCOMES[last] if well else FAILED if failed else None}
     read = _seen(own, "read", journal.LOOKS["timestamp_info"])
-    told["ts"] = None if read is None else _text(read.get("bound" if read.get("state") == ACTIVE else "backup"))
+    told["ts"] = None if read is None else as_text(read.get("bound" if read.get("state") == ACTIVE else "backup"))
     fresh = _seen(own, "read_back", journal.LOOKS["timelock_info"])
-    told["fresh_before_start"] = None if fresh is None else _text(fresh.get("fresh_timestamp"))
+    told["fresh_before_start"] = None if fresh is None else as_text(fresh.get("fresh_timestamp"))
     outage = outage_of([*earlier, part])
     if outage and outage.since:
         told["down_since"] = outage.since if outage.gone == set(plan["nodes"]) else None
@@ -106,7 +106,3 @@ def _at(lines: list, step: str, module: str, came: tuple) -> list:
 def _seen(lines: list, step: str, look: str) -> dict | None:
     found = [line for line in lines if (line["step"], line.get("look"), line["came"]) == (step, look, journal.SEEN)]
     return found[-1] if found else None
-
-
-def _text(number: int | None) -> str | None:
-    return None if number is None else str(number)

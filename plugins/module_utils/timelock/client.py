@@ -313,12 +313,7 @@ class TimeLock:
         seen = find_listed(self.servers, answer.target) if answer.target else None
         if answer.kind == transport.ANSWERED:
             seen = answer.server
-        return {
-            "url": answer.server.url,
-            "answer": answer.kind,
-            "detail": answer.words,
-            "leader": seen.url if seen else None,
-        }
+        return {"url": answer.server.url, "answer": answer.kind, "leader": seen.url if seen else None}
 
     def _require_listed(self, answers: list[transport.Answer]) -> None:
         for answer in answers:

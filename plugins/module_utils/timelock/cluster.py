@@ -92,8 +92,8 @@ def bring_above(timelock: TimeLock, namespace: str, timestamp: int, check_mode: 
     if problem:
         raise Refusal("bound-out-of-range", problem)
     if check_mode:
-        leader = probe_cluster(timelock)["leader"]
-        return _result(True, None, None, leader, None, asked=False)
+        unknown = dict.fromkeys(("before", "fresh_timestamp", "taken"))
+        return {"changed": True, "leader": probe_cluster(timelock)["leader"], "asked": False, **unknown}
     leader = timelock.ping(namespace)["leader"]
     before = timelock.fresh_timestamp(namespace)
     changed = before <= timestamp
@@ -108,20 +108,8 @@ def bring_above(timelock: TimeLock, namespace: str, timestamp: int, check_mode: 
                 f"Namespace {namespace} gave the fresh timestamp {fresh} after the fast-forward to {timestamp}."
                 " It must be higher.",
             )
-    return _result(changed, before, fresh, leader, taken, asked=True)
-
-
-def _result(
-    changed: bool, before: int | None, fresh: int | None, leader: str | None, taken: dict | None, *, asked: bool
-) -> dict:
-    return {
-        "changed": changed,
-        "before": before,
-        "fresh_timestamp": fresh,
-        "leader": leader,
-        "taken": taken,
-        "asked": asked,
-    }
+    known = {"before": before, "fresh_timestamp": fresh, "taken": taken}
+    return {"changed": changed, "leader": leader, "asked": True, **known}
 
 
 _FIRST_PAUSE = 0.03

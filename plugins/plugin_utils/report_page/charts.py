@@ -23,7 +23,7 @@ WIDTHS = {"wide": 860, "narrow": 340}
 
 _SVG = "{http://www.w3.org/2000/svg}"
 _LEFT_OUT = ("comment", "defs", "desc", "script", "style", "title")
-_SERIES = ((BOUND, "bound in the store"), (BACKUP, "bound kept at the invalidation"), (FRESH, "fresh from TimeLock"))
+SERIES = {BOUND: "bound in the store", BACKUP: "bound kept at the invalidation", FRESH: "fresh from TimeLock"}
 
 
 def charts(end: dict, titles: dict) -> list:
@@ -65,7 +65,7 @@ def _numbers(end: dict, zero: datetime, width: int) -> str | None:
         return None
     base, name = found
     chart = _chart(width, 330 if width > 500 else 300, end["steps"], zero)
-    for what, title in _SERIES:
+    for what, title in SERIES.items():
         points = [(_seconds(one["time"], zero), int(one["number"])) for one in end["numbers"] if one["what"] == what]
         if what == BOUND:
             points = _staircase(points)

@@ -16,13 +16,11 @@ from ...module_utils.planning.fleet import alike
 from ...module_utils.planning.outputs import verdict
 from ...module_utils.planning.outputs.expected import format_duration, seconds_of
 from ...module_utils.procedures import table as steps
-from ...module_utils.report.history import BACKUP, BOUND, FRESH
 from ...module_utils.report.outage import Part
 from ...module_utils.report.unchecked import UNPROVABLE
 from . import words
-from .charts import charts
+from .charts import SERIES, charts
 
-_NUMBERS = {BOUND: "bound in the store", BACKUP: "bound kept at the invalidation", FRESH: "fresh from TimeLock"}
 _REVERSE = "reverse.yml"
 _VERBS = {
     _REVERSE: verdict.REVERSED,
@@ -53,7 +51,7 @@ def page(report: dict) -> str:
         began=min((step["began"] for step in taken), default=None),
         took=_took(taken, report["expected"]),
         headline=_headline(outcomes, _VERBS.get(report["playbook"], verdict.MIGRATED)),
-        numbers=_NUMBERS,
+        numbers=SERIES,
         unprovable=UNPROVABLE,
     )
 

@@ -94,13 +94,7 @@ def while_held(node: Node) -> range:
 
 def plan_switch(node: Node, marker: dict | None) -> tuple[dict, dict | None]:
     """The notes of the staged files. Raises Refusal if the files cannot be switched in."""
-    if marker is None:
-        raise Refusal(
-            "proof-missing",
-            f"The node is not held (kept from starting): there is no {node.install.marker}.",
-            hold.AGAIN,
-        )
-    hold.require_intact(node.install, marker)
+    marker = hold.require_intact(node.install, marker)
     hold.read_kept(node.install, marker["sha256"])
     about = staging.require_staged(node.install)
     if about["source_sha256"] != marker["sha256"]:

@@ -31,15 +31,7 @@ class SysVInit(Manager):
 
     def state(self, remembered: dict | None) -> State:
         if not (os.path.isfile(self._script) and os.access(self._script, os.X_OK)):
-            do = (
-                "If it is missing, correct atlasdb_service_manager or atlasdb_service_unit. Otherwise make it"
-                " executable."
-            )
-            raise Refusal(
-                "probe-blind",
-                f"{self._script} is missing, or cannot be executed.",
-                do,
-            )
+            raise _cannot_run(self._script, "correct atlasdb_service_manager or atlasdb_service_unit")
         return state_of([self._pid_file], os.path.dirname(self._pid_file), self._processes, remembered)
 
 
@@ -61,15 +53,12 @@ class Sls(Manager):
 
     def state(self, remembered: dict | None) -> State:
         if not os.access(self._script, os.X_OK):
-            do = (
-                "If it is missing, set atlasdb_service_unit to the folder that has service/bin/init.sh. Otherwise"
-                " make it executable."
-            )
-            raise Refusal(
-                "probe-blind",
-                f"{self._script} is missing, or cannot be executed.",
-                do,
-            )
+            raise _cannot_run(self._script, f"set atlasdb_service_unit to the folder that has {SLS_SCRIPT}")
         run_folder = glob.escape(os.path.join(self.folder, "var", "run"))
         paths = [self._pid_file] if self._pid_file else sorted(glob.glob(os.path.join(run_folder, "*.pid")))
         return state_of(paths, self.folder, self._processes, remembered)
+
+
+def _cannot_run(script: str, if_missing: str) -> Refusal:
+    do = f"If it is missing, {if_missing}. Otherwise make it executable."
+    return Refusal("probe-blind", f"{script} is missing, or cannot be executed.", do)

@@ -46,10 +46,7 @@ class Processes:
             raise self._hidden()
 
     def _hidden(self) -> Refusal:
-        try:
-            mounts = [line.split() for line in self._read("self/mounts").decode("utf-8", "replace").splitlines()]
-        except OSError:
-            mounts = []
+        mounts = [line.split() for line in self._text("self/mounts").splitlines()]
         options = next((mount[3] for mount in reversed(mounts) if mount[1] == self._root), "")
         hides, group = (re.search(rf"\b{name}=(\w+)", options) for name in ("hidepid", "gid"))
         user = login.user_name(os.geteuid())
@@ -87,11 +84,8 @@ class Processes:
 
     def _fields(self, pid: int) -> list[str]:
         """The fields of /proc/PID/stat after the name, state first; empty if the process has ended."""
-        try:
-            text = self._read(f"{pid}/stat").decode("utf-8", "replace")
-        except OSError:
-            return []
-        return text[text.rindex(")") + 2:].split()
+        text = self._text(f"{pid}/stat")
+        return text[text.rindex(")") + 2:].split() if text else []
 
     def _threads(self, pid: int) -> list[str]:
         try:
@@ -116,11 +110,7 @@ class Processes:
 
     def cgroups(self, pid: int) -> list[str]:
         """The control group of a process in each hierarchy; empty if it has ended."""
-        try:
-            lines = self._read(f"{pid}/cgroup").decode("utf-8", "replace").splitlines()
-        except OSError:
-            return []
-        return [line.split(":", 2)[2] for line in lines]
+        return [line.split(":", 2)[2] for line in self._text(f"{pid}/cgroup").splitlines()]
 
     def namespace(self, pid: int, kind: str) -> str:
         """The name of a namespace of the process, such as ``mnt:[7]``; empty if it cannot be read."""
@@ -136,10 +126,7 @@ class Processes:
 
     def mounts(self, pid: int) -> str:
         """The text of the process's mountinfo; empty if it has ended."""
-        try:
-            return self._read(f"{pid}/mountinfo").decode("utf-8", "surrogateescape")
-        except OSError:
-            return ""
+        return self._text(f"{pid}/mountinfo", "surrogateescape")
 
     def command_line(self, pid: int) -> list[str]:
         """The arguments; empty where they cannot be read."""
@@ -174,11 +161,9 @@ class Processes:
 
     def user(self, pid: int) -> dict | None:
         """The numeric ``uid``, ``gid`` and ``groups`` of a process; None if it has ended."""
-        try:
-            lines = self._read(f"{pid}/status").decode("utf-8", "replace").splitlines()
-        except OSError:
+        found = dict(line.split(":", 1) for line in self._text(f"{pid}/status").splitlines())
+        if not found:
             return None
-        found = dict(line.split(":", 1) for line in lines)
         # Uid and Gid each list the real, effective, saved and file system id.
         return {
             "uid": int(found["Uid"].split()[1]),
@@ -246,6 +231,12 @@ class Processes:
     def _target(self, name: str) -> str:
         try:
             return os.readlink(f"{self._root}/{name}")
+        except OSError:
+            return ""
+
+    def _text(self, name: str, errors: str = "replace") -> str:
+        try:
+            return self._read(name).decode("utf-8", errors)
         except OSError:
             return ""
 

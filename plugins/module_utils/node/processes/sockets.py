@@ -14,11 +14,12 @@ import struct
 import time
 from dataclasses import dataclass
 
-from ...addresses import AddressSet, addresses_of, split
+from ...addresses import AddressSet, addresses_of, joined, spelled, split
 from ...refusal import Refusal
 
 _ESTABLISHED = "01"
 _LISTEN = "0A"
+_spelled = functools.lru_cache(maxsize=4096)(spelled)
 
 
 @dataclass(frozen=True)
@@ -144,17 +145,7 @@ def _address(text: str) -> tuple[str, int]:
 
 def endpoint(address: str, port: int) -> str:
     """``ip:port`` in canonical form."""
-    return f"{_spelling(address)}:{port}"
-
-
-@functools.lru_cache(maxsize=4096)
-def _spelling(address: str) -> str:
-    parsed = ipaddress.ip_address(address)
-    if isinstance(parsed, ipaddress.IPv6Address):
-        if parsed.ipv4_mapped is None:
-            return f"[{parsed.compressed}]"
-        parsed = parsed.ipv4_mapped
-    return parsed.compressed
+    return joined(_spelled(address), port)
 
 
 def resolve(endpoints: list[str]) -> set[str]:

@@ -10,7 +10,7 @@ from ...bound import ACTIVE, INVALIDATED
 from ...client_config.reading import LEADER
 from ...refusal import Refusal
 from ...timelock.servers import in_common, in_order
-from ..facts import HELD, MIGRATE, REVERSE, TIMELOCK, Course, Node, Record, Service
+from ..facts import HELD, MIGRATE, REVERSE, TIMELOCK, Course, Node, Record, Service, grouped
 from .first_start import corrected_nodes, has_served
 
 _OF_ALL = ("namespace", "store", "kvs")
@@ -58,10 +58,7 @@ _OF_ONE_SERVICE = (
 def note_harmless_keys(service: Service, _course: Course) -> list:
     """Notes on keys that pass only because atlasdb_config_harmless_keys names them, or that cannot matter."""
     remarks = dict.fromkeys(remark.rstrip(".") for node in service.read for remark in node.config.get("remarks", []))
-    found: dict = {}
-    for node in service.read:
-        for key in node.config.get("harmless_keys", []):
-            found.setdefault(key, []).append(node.name)
+    found = grouped((key, node.name) for node in service.read for key in node.config.get("harmless_keys", []))
     return [
         f"{key} in the configuration of {', '.join(names)} changes neither store nor namespace, says"
         " atlasdb_config_harmless_keys"

@@ -12,7 +12,7 @@ from urllib.parse import urlsplit
 from ...bound import INVALIDATED
 from ...client_config.versions import parse_version
 from ...refusal import Refusal
-from ..facts import config_of
+from ..facts import config_of, grouped
 
 NO_ENDPOINTS_SINCE = (0, 903, 0)
 """From this version on, a service issues no timestamps to other services (release notes 0.903.0)."""
@@ -91,9 +91,7 @@ def unseen(left_out: list, version: str) -> str | None:
 
 def words(edges: list) -> list:
     """The graph, a line for each dependent and provider."""
-    lines: dict = {}
-    for edge in edges:
-        lines.setdefault((edge["dependent"], edge["provider"]), []).append(edge["server"])
+    lines = grouped(((edge["dependent"], edge["provider"]), edge["server"]) for edge in edges)
     return [
         f"{dependent} takes its timestamps from {provider or 'somebody who is not in the inventory'}"
         f" ({', '.join(servers)})"

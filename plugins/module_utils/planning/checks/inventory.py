@@ -16,17 +16,13 @@ from ...printable import limit_to
 from ...proofs import REASONS, require_reason
 from ...refusal import Refusal
 from ...timelock.servers import in_order
-from ..facts import RENAME, REVERSE, TIMELOCK, config_of
+from ..facts import RENAME, REVERSE, TIMELOCK, config_of, grouped
 from .version_checks import check_server_is_safe
 
 
 def services_of(nodes: list) -> dict:
     """The nodes by service, services and nodes in the inventory's order."""
-    services: dict = {}
-    for node in nodes:
-        if node["service"]:
-            services.setdefault(node["service"], []).append(node)
-    return services
+    return grouped((node["service"], node) for node in nodes if node["service"])
 
 
 def whole_fleet(nodes: list, servers: list, server_version: str | None = None) -> list:

@@ -12,7 +12,7 @@ from ...bound import ACTIVE
 from ...node.files.hold import GIVE_BACK
 from ...refusal import Refusal
 from ..ansible_errors import advice_for
-from ..facts import EMBEDDED_MODES, HELD, MIGRATE, RENAME, REVERSE, TIMELOCK, Course, Node, Service
+from ..facts import EMBEDDED_MODES, HELD, MIGRATE, RENAME, REVERSE, TIMELOCK, Course, Node, Service, grouped
 from ..sessions.visibility import nodes_without_session, sessions_seen
 from .manual_migration import refuse_unseen_nodes
 from .record_checks import check_no_other_procedure
@@ -244,8 +244,5 @@ def note_unchecked_includes(nodes: list) -> list:
 
 def _where(nodes: list, found_on: Callable[[Node], list]) -> list:
     """Pairs of a finding and the comma-separated names of the nodes that have it."""
-    found: dict = {}
-    for node in nodes:
-        for one in found_on(node):
-            found.setdefault(one, []).append(node.name)
+    found = grouped((one, node.name) for node in nodes for one in found_on(node))
     return [(one, ", ".join(names)) for one, names in found.items()]

@@ -10,7 +10,7 @@ from ...client_config.versions import parse_version
 from ...node.tls.client_ssl import FAILS, MAY_FAIL, UNCHECKED, Finding
 from ...node.tls.reach import ROUTE_CODE
 from ...refusal import Refusal
-from ..facts import LEFT_ALONE, NOTHING, Course, Node, Service
+from ..facts import LEFT_ALONE, NOTHING, Course, Node, Service, grouped
 
 NOT_CHECKED = "not checked: "
 """The prefix of a note that the report repeats among what was not checked."""
@@ -22,11 +22,8 @@ def check_nodes_reach_timelock(service: Service, course: Course) -> list[Refusal
     """Refusals for nodes whose start is sure to fail. Notes on those whose start may fail, or was not checked."""
     if course.todo in (NOTHING, LEFT_ALONE):
         return []
-    names: dict[Finding, list[str]] = {}
-    for node in service.nodes:
-        is_started = node.name in course.stop or not node.serves
-        for finding in _findings(node, service) if is_started else ():
-            names.setdefault(finding, []).append(node.name)
+    started = [node for node in service.nodes if node.name in course.stop or not node.serves]
+    names = grouped((finding, node.name) for node in started for finding in _findings(node, service))
     return [_told(finding, ", ".join(nodes)) for finding, nodes in names.items()]
 
 

@@ -151,3 +151,14 @@ def check_bound_is_highest(service: Service, _course: Course) -> list:
     if wrong.code == "bound-below-record" and (service.done or service.record.began == RENAME):
         return [f"{wrong.found} The store was put back to an older state; its nodes are on TimeLock."]
     return [wrong]
+
+
+OF_A_HANDOVER = (
+    check_store_was_read,
+    note_began_on_timelock,
+    check_not_rolled_back_by_hand,
+    check_store_usable,
+    check_rights,
+    check_record_is_safe,
+    check_replication,
+)

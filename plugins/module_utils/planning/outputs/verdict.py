@@ -253,9 +253,9 @@ def _end(service: ServicePlan, voice: dict, times: dict) -> dict:
         "refused_for": [refusal["code"] for refusal in service.refusals],
         "namespace": service.namespace,
         "renamed_from": service.renamed_from,
-        "ts": (voice.get("timelock_bound") or {}).get("ts") or _text(service.backup),
+        "ts": (voice.get("timelock_bound") or {}).get("ts") or as_text(service.backup),
         "restored_to": (voice.get("timelock_read_back") or {}).get("bound"),
-        "fresh_before_start": _text((voice.get("timelock_read_back") or {}).get("fresh_timestamp")),
+        "fresh_before_start": as_text((voice.get("timelock_read_back") or {}).get("fresh_timestamp")),
         "outage_seconds": times.get("outage_seconds"),
         "window_seconds": times.get("window_seconds"),
         "down_since": times.get("down_since"),
@@ -307,7 +307,7 @@ def _accepted(service: ServicePlan, voice: dict) -> str | None:
     return "; ".join(reason for reason in reasons if reason) or None
 
 
-def _text(number: int | None) -> str | None:
+def as_text(number: int | None) -> str | None:
     return None if number is None else str(number)
 
 

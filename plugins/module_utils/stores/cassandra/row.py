@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from ...bound import ABSENT, ACTIVE, AMBIGUOUS, INVALIDATED, StoreState, out_of_range
+from ...bound import ABSENT, ACTIVE, AMBIGUOUS, INVALIDATED, StoreState, out_of_range, with_number
 
 TABLE = "_timestamp"
 PARTITION = b"ts"
@@ -83,11 +83,11 @@ def classify(table: str, rows: list) -> StoreState:
     if backup is not None and (live is not None or cells.live is None):
         return _both(table, live, backup)
     if live is not None:
-        return _with_number(ACTIVE, live)
+        return with_number(ACTIVE, live)
     if cells.live is None:
         return _without(table, cells)
     if backup is not None:
-        return _with_number(INVALIDATED, backup)
+        return with_number(INVALIDATED, backup)
     return _without_backup(table, cells)
 
 
@@ -137,13 +137,6 @@ def _without_backup(table: str, cells: Cells) -> StoreState:
         return StoreState(INVALIDATED, code="bound-unreadable", reason=reason)
     reason = f"{table} is invalidated, and its backup, {manual}, stands in column 0x7472 instead of oldTs."
     return StoreState(INVALIDATED, backup=manual, code="bound-manual-backup", reason=reason)
-
-
-def _with_number(state: str, number: int) -> StoreState:
-    problem = out_of_range(number)
-    code = "bound-out-of-range" if problem else None
-    kept = {"bound": number} if state == ACTIVE else {"backup": number}
-    return StoreState(state, code=code, reason=problem, **kept)
 
 
 def _shown(value: bytes | None) -> str:

@@ -15,7 +15,7 @@ import re
 from dataclasses import dataclass
 from decimal import Decimal
 
-from ...bound import ABSENT, ACTIVE, AMBIGUOUS, INVALIDATED, MAX_LONG, StoreState, out_of_range
+from ...bound import ABSENT, ACTIVE, AMBIGUOUS, INVALIDATED, MAX_LONG, StoreState, out_of_range, with_number
 from ...refusal import Refusal
 from .search_path import schemas_of
 
@@ -168,12 +168,7 @@ def classify(table: str, columns: list, rows: list) -> StoreState:
         return StoreState(INVALIDATED, code="bound-unreadable", reason=reason)
     if not _is_whole(value) or not -MAX_LONG - 1 <= value <= MAX_LONG:
         return _ambiguous("bound-out-of-range", f"{table}.{kept[0]} is {value}, which is no 64-bit integer.")
-    number = int(value)
-    problem = out_of_range(number)
-    code = "bound-out-of-range" if problem else None
-    if live:
-        return StoreState(ACTIVE, bound=number, code=code, reason=problem)
-    return StoreState(INVALIDATED, backup=number, code=code, reason=problem)
+    return with_number(ACTIVE if live else INVALIDATED, int(value))
 
 
 def _both(table: str, columns: list, rows: list) -> StoreState:
