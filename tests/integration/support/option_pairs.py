@@ -104,27 +104,25 @@ class Draw(NamedTuple):
 
 
 def draws(seed: int = SEED) -> Iterator[Draw]:
-    """Draws until every pair is tried. The first of each course comes first, and is on PostgreSQL alone."""
+    """Draws until every pair is tried."""
     chance = random.Random(seed)
     missing = {
         frozenset(pair)
         for options in itertools.combinations(OPTIONS, 2)
         for pair in itertools.product(*([(option, value) for value in OPTIONS[option]] for option in options))
     }
-    first = (([course], OF_A_SERVICE | {"store": (POSTGRES,)}) for course in COURSES)
     while missing:
-        courses, options = next(first, (COURSES, OF_A_SERVICE))
-        candidates = [_draw(chance, course, options, missing) for course in courses for _ in range(CANDIDATES)]
+        candidates = [_draw(chance, course, missing) for course in COURSES for _ in range(CANDIDATES)]
         best = max(candidates, key=lambda draw: len(draw.pairs() & missing))
         if best.pairs() & missing:
             missing -= best.pairs()
             yield best
 
 
-def _draw(chance: random.Random, course: Course, options: dict, missing: set[Pair]) -> Draw:
+def _draw(chance: random.Random, course: Course, missing: set[Pair]) -> Draw:
     """A fleet on that course, without the runs that would try nothing new."""
     positions = {position for ways in course.values() for position in ways}
-    services = tuple(Service(**_choose(chance, options)) for _position in positions)
+    services = tuple(Service(**_choose(chance, OF_A_SERVICE)) for _position in positions)
     plays = []
     for playbook, ways in course.items():
         candidates = [_play(chance, playbook, ways, services) for _ in range(CANDIDATES)]

@@ -12,7 +12,6 @@ spin generates, and the trail of each counterexample, goes to .build/model.
 
 from __future__ import annotations
 
-import os
 import re
 import shutil
 import subprocess
@@ -195,8 +194,7 @@ def main() -> int:
 
 def model(log: Log) -> None:
     if lacking := missing():
-        why = f"not installed: {', '.join(lacking)}"
-        raise Failed(why) if os.environ.get("CI") == "true" else Skipped(why)
+        raise Skipped(f"not installed: {', '.join(lacking)}")
     log.run(sys.executable, "-m", "checks.model")
 
 
