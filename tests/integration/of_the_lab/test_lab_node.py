@@ -248,8 +248,9 @@ def test_a_new_leader_reads_the_bound_again(lab, service, end):
 
 def switched(lab, service, **options):
     one = service(**options)
+    # Before any is stopped: without a quorum a request waits for ever.
+    one.nodes[0].fresh()
     for node in one.nodes:
-        node.fresh()
         node.stop()
         by_hand.switch_to_timelock(lab, node)
     return one
@@ -309,7 +310,7 @@ def test_an_idle_node_moves_its_namespace(lab, service):
         time.sleep(6)
         return by_hand.fresh_timestamp(lab, node.service.name) > before + 1
 
-    wait_for(moves, "it takes a timestamp", 30)
+    wait_for(moves, "it takes a timestamp")
 
 
 def test_it_follows_the_leader_of_timelock(lab, service):
