@@ -127,7 +127,7 @@ def _ask_leader(lab: Lab, path: str) -> bytes:
     while time.monotonic() < deadline:
         for url in lab.settings.timelock_urls:
             try:
-                with urllib.request.urlopen(urllib.request.Request(url + path, method="POST"), timeout=10) as answer:
+                with urllib.request.urlopen(urllib.request.Request(url + path, method="POST"), timeout=60) as answer:
                     return answer.read()
             except (urllib.error.HTTPError, OSError):
                 continue

@@ -181,7 +181,7 @@ class Postgres:
         """A session of the superuser, in autocommit."""
         return psycopg.connect(
             host=self.host, port=self.port, dbname=database, user=SUPERUSER, password=self.settings["password"],
-            application_name="lab", autocommit=True, connect_timeout=5,
+            application_name="lab", autocommit=True, connect_timeout=START_SECONDS,
         )  # fmt: skip
 
     def create_database(self, name: str) -> str:

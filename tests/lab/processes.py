@@ -16,6 +16,7 @@ import time
 from typing import NamedTuple
 
 LAB_VARIABLE = "ATLASDB_LAB"
+KILLED_SECONDS = 60.0
 
 
 class Process(NamedTuple):
@@ -46,6 +47,20 @@ def identify(pid: int) -> Process | None:
 def is_alive(process: Process) -> bool:
     """Whether this very process, and not a later one with its pid, runs."""
     return identify(process.pid) == process
+
+
+def is_suspended(process: Process) -> bool:
+    """Whether a signal has stopped it."""
+    try:
+        with open(f"/proc/{process.pid}/stat", "rb") as stat:
+            return stat.read().rpartition(b")")[2].split()[0] == b"T"
+    except OSError:
+        return False
+
+
+def answer_seconds(process: Process | None) -> float:
+    """How long to wait for its answer: on a busy machine only one that is suspended can be given up soon."""
+    return 1.0 if process is not None and is_suspended(process) else 30.0
 
 
 def owned_by(lab_id: str) -> list[Process]:
@@ -97,4 +112,4 @@ def end(processes: list[Process], grace: float) -> list[Process]:
         send(process, signal.SIGCONT)
     for process in wait_gone(processes, grace):
         send(process, signal.SIGKILL)
-    return wait_gone(processes, 5)
+    return wait_gone(processes, KILLED_SECONDS)

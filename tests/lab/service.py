@@ -19,7 +19,7 @@ from lab.layout import NO_QUORUM, Layout, NodeSettings, ServiceSettings, write_w
 from lab.processes import Process
 
 TESTS = str(Path(__file__).resolve().parent.parent)
-HEALTH_SECONDS = 30.0
+HEALTH_SECONDS = 120.0
 MOVE_SECONDS = 60.0
 """Longer than a node tries to move its bound (limits.py), which it may have to for a range."""
 
@@ -110,7 +110,7 @@ class Node:
         subprocess.run([self.script, "stop"], check=True, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
         if process is not None:
             # The script does not see that the first thread is gone and another is not.
-            processes.wait_gone([process], 5)
+            processes.wait_gone([process], processes.KILLED_SECONDS)
 
     def start_with(self, config_path: Path, log_path: Path) -> subprocess.Popen:
         """The node's process with another install file (a copy of the old one), past the start script.
@@ -136,7 +136,7 @@ class Node:
         if process is None or not processes.send(process, number):
             raise RuntimeError(f"{self.name} does not run")
         if number == signal.SIGKILL:
-            processes.wait_gone([process], 5)
+            processes.wait_gone([process], processes.KILLED_SECONDS)
 
     def kill(self) -> None:
         """SIGKILL. Raises RuntimeError if it does not run, as the other faults do."""
@@ -151,7 +151,7 @@ class Node:
     def health(self) -> str | None:
         """None if it is healthy, else what is wrong."""
         try:
-            status, body = self._ask("GET", "/health", 2)
+            status, body = self._ask_health()
         except (OSError, http.client.HTTPException) as error:
             return str(error)
         return None if status == 200 else str(json.loads(body)["trouble"])
@@ -159,7 +159,7 @@ class Node:
     def mode(self) -> str | None:
         """`embedded`, `leader` or `timelock`; None if it does not answer."""
         try:
-            return json.loads(self._ask("GET", "/health", 2)[1])["mode"]
+            return json.loads(self._ask_health()[1])["mode"]
         except (OSError, http.client.HTTPException):
             return None
 
@@ -171,7 +171,7 @@ class Node:
                 raise RuntimeError(f"{self.name}: {trouble}\n{self.log()[-2000:]}")
             time.sleep(0.02)
 
-    def fresh(self, timeout: float = 20) -> int:
+    def fresh(self, timeout: float = MOVE_SECONDS) -> int:
         """One timestamp, taken as the node's own load takes one. Raises RuntimeError, or TimeoutError when it hangs."""
         status, body = self._ask("POST", "/timestamp/fresh-timestamp", timeout)
         if status != 200:
@@ -185,6 +185,9 @@ class Node:
             raise RuntimeError(json.loads(body))
         answer = json.loads(body)
         return answer["lowerBound"], answer["upperBound"]
+
+    def _ask_health(self) -> tuple[int, bytes]:
+        return self._ask("GET", "/health", processes.answer_seconds(self.process()))
 
     def _ask(self, method: str, path: str, timeout: float) -> tuple[int, bytes]:
         connection = http.client.HTTPConnection(self.host, self.port, timeout=timeout)

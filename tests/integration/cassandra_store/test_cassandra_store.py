@@ -9,12 +9,14 @@ from __future__ import annotations
 import contextlib
 import functools
 import hashlib
+import itertools
 import os
 import subprocess
 import sys
 import threading
 import time
 import uuid
+from types import SimpleNamespace
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import LARGEST_BOUND
@@ -161,7 +163,9 @@ class TestCassandra(Contract):
 @pytest.fixture
 def hasty(monkeypatch):
     """Waits a moment where the product would wait for half a minute."""
-    monkeypatch.setattr(cassandra, "SETTLE_SECONDS", 1)
+    # The time is up after some attempts, however long they take.
+    readings = itertools.count(0, cassandra.SETTLE_SECONDS / 4)
+    monkeypatch.setattr(cassandra, "time", SimpleNamespace(monotonic=readings.__next__, sleep=time.sleep))
     monkeypatch.setattr(cassandra_record, "SETTLE_SECONDS", 1)
     monkeypatch.setattr(cassandra_connection, "LOOK_SECONDS", 1)
 

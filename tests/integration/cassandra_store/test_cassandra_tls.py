@@ -16,6 +16,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import connection
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
 
 from lab.cassandra import certificates
@@ -87,7 +88,7 @@ def refused(options: dict) -> Refusal:
     began = time.monotonic()
     with pytest.raises(Refusal) as raised:
         open_store(options)
-    assert time.monotonic() - began < 20
+    assert time.monotonic() - began < connection.LOOK_SECONDS, "it is not tried again and again"
     assert raised.value.code == "kvs-unreachable"
     assert options.get("password", "nothing") not in str(raised.value)
     return raised.value
@@ -202,7 +203,7 @@ def shown(cluster: Cassandra, files: Path):
     with asyncio.Runner() as runner, ThreadPoolExecutor(1) as thread:
         ended = thread.submit(runner.run, listen())
         try:
-            yield port.result(10)
+            yield port.result(120)
         finally:
             runner.get_loop().call_soon_threadsafe(enough.set)
-            ended.result(10)
+            ended.result(120)

@@ -17,7 +17,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.names 
 
 from lab.service import Node
 from support.drawn_faults import PROCEDURES, Draw, Scene, connection_is_lost, controller_is_killed
-from support.fleet import Fleet, Run, fleet, lab, wait_for
+from support.fleet import PATIENCE_SECONDS, Fleet, Run, fleet, lab, wait_for
 
 __all__ = ["lab"]
 
@@ -132,6 +132,6 @@ def test_a_run_ends_with_the_truth_and_two_printed_commands_bring_every_node_up(
             assert not run.reasons, run.tail
         else:
             assert run.ok and not printed(run), run.tail
-        assert all_serve(services, 30), run.tail
+        assert all_serve(services, PATIENCE_SECONDS), run.tail
         services.await_more_timestamps(3)
         services.assert_clean()

@@ -14,7 +14,7 @@ import pytest
 from lab.callback.breakpoints import moment_of
 from postgres.test_publications import Publisher
 from support import failed_starts
-from support.fleet import ACTIVE, Fleet, Run, fleet, lab, wait_for
+from support.fleet import ACTIVE, STEPS, Fleet, Run, fleet, lab, seconds_by, wait_for
 
 __all__ = ["lab"]
 
@@ -50,13 +50,22 @@ def kill(timelock) -> None:
         timelock.kill(index)
 
 
+def migrate_until_they_die(services: Fleet, nodes: list) -> Run:
+    """They die after the last step. The run must not look at them before they could have been seen steady."""
+    with services.paused(f"end-{STEPS[-1]}") as run:
+        last_step = max(event["at"] for event in run.events if event.get("step") == STEPS[-1])
+        for node in nodes:
+            failed_starts.die(node)
+    looks = [event["at"] for event in run.events if event.get("name") == "Look at the node and its configuration"]
+    assert looks[-1] - last_step >= STEADY["timelock_steady_seconds"], run.tail
+    return run
+
+
 def test_a_service_whose_nodes_all_die_on_timelock_is_called_down_and_can_be_rolled_back(lab, tmp_path):
     with fleet(lab, tmp_path, 3, 1) as services:
         (service, later), names = services.services, ", ".join(node.name for node in services.nodes[:3])
         services.set(**STEADY)
-        for node in service.nodes:
-            failed_starts.die_soon(node)
-        run = services.play("migrate.yml")
+        run = migrate_until_they_die(services, service.nodes)
         shown = screen(run)
         assert f"{service.name} is down. It was migrated, but" in shown and f"Nodes: {names}: down." in shown, run.tail
         assert failed_starts.CAUSE in shown and f"Not begun: {later.name}." in shown, run.tail
@@ -74,12 +83,10 @@ def test_one_node_that_dies_after_the_last_wave_fails_the_run_and_the_printed_co
     with fleet(lab, tmp_path, 3) as services:
         (service,), (first, bad, last) = services.services, services.nodes
         services.set(**STEADY)
-        failed_starts.die_soon(bad)
-        run = services.play("migrate.yml")
+        run = migrate_until_they_die(services, [bad])
         shown = screen(run)
         assert f"{service.name} is up on 2 of 3 nodes." in shown and failed_starts.CAUSE in shown, run.tail
         assert f"{first.name}, {last.name}: serving on TimeLock; {bad.name}: down." in shown and len(run.commands) == 1
-        failed_starts.mend(bad)
         services.set(**QUICK)
         untouched = first.process()
         follow(services, run)
@@ -127,9 +134,10 @@ def test_nodes_that_do_not_start_at_the_end_of_a_rehearsal_are_started_by_the_pr
 
 def test_a_migration_rolls_back_without_a_timelock_that_is_gone_before_any_node_was_on_it(lab, tmp_path, timelock):
     with fleet(lab, tmp_path, 2) as services:
-        services.set(**QUICK, timelock_timeout=3)
+        services.set(**QUICK, timelock_timeout=seconds_by(tmp_path / "gone", 30, 3))
         with services.paused("begin-read_back") as run:
             kill(timelock)
+            (tmp_path / "gone").touch()
         assert f"{services.services[0].name} is up. It is not migrated: the run has taken it back." in screen(run)
         assert "timelock-unreachable" in screen(run) and "unproven" not in " ".join(run.verdict), run.tail
         services.assert_as_before()
@@ -137,10 +145,13 @@ def test_a_migration_rolls_back_without_a_timelock_that_is_gone_before_any_node_
 
 @pytest.mark.long("faults")
 def test_once_a_node_may_have_been_on_a_timelock_that_is_gone_the_run_names_both_ways_out(lab, tmp_path, timelock):
+    gone = tmp_path / "gone"
     with fleet(lab, tmp_path, 2) as services:
-        services.set(**QUICK, timelock_timeout=3, atlasdb_start_timeout=8)
+        services.set(**QUICK, timelock_timeout=seconds_by(gone, 30, 3), atlasdb_start_timeout=seconds_by(gone, 120, 8))
         with services.paused("begin-restart_first") as run:
             kill(timelock)
+            gone.touch()
+        services.set(**QUICK, timelock_timeout=3)
         assert "timelock-unreachable" in screen(run) and "Nothing can check it" in screen(run), run.tail
         when_back, when_lost = run.commands
         status = services.play("status.yml").output

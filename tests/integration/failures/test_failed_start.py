@@ -16,7 +16,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import
 
 from lab import by_hand
 from support import failed_starts
-from support.fleet import ACTIVE, EACH_STORE, INVALIDATED, POSTGRES, fleet, lab, wait_for
+from support.fleet import ACTIVE, EACH_STORE, INVALIDATED, POSTGRES, fleet, lab, seconds_by, wait_for
 from support.kills import kill_past, usual_effects
 
 __all__ = ["lab"]
@@ -38,22 +38,28 @@ def test_in_one_wave_each_failed_start_ends_with_its_service_up_and_the_next_run
     with fleet(lab, tmp_path, *[2] * len(cases), managers=("sls", "command"), stores=(store,), rate=2) as services:
         files = {node: node.config_path.read_bytes() for node in services.nodes}
 
-        def write(**for_hanging):
+        def write(hanging=False):
             def change(everything):
                 everything["vars"].update(QUICK, timelock_waves=[len(cases)])
                 for service, (migration, fault) in zip(services.services, cases, strict=True):
                     own = everything["children"]["atlasdb_services"]["children"][service.name]
                     own["vars"]["timelock_migration"] = migration
-                    own["hosts"][service.nodes[0].name].update(for_hanging if fault == HANGS else {})
+                    if hanging and fault == HANGS:  # the start after the one that hangs is to succeed
+                        timeout = seconds_by(tmp_path / service.name, HANG_SECONDS, 120)
+                        own["hosts"][service.nodes[0].name]["atlasdb_start_timeout"] = timeout
                     # Cassandra's other clients are known by their addresses; a node that is down has only this one.
                     for node in service.settings.nodes:
                         own["hosts"][node.name].update({"ansible_host": node.address} if node.address else {})
 
             services.write(change)
 
-        write(atlasdb_start_timeout=HANG_SECONDS)
+        write(hanging=True)
         for service, (_migration, fault) in zip(services.services, cases, strict=True):
-            (failed_starts.hang if fault == HANGS else failed_starts.fail)(service.nodes[fault == SECOND])
+            node = service.nodes[fault == SECOND]
+            if fault == HANGS:
+                failed_starts.hang(node, tmp_path / service.name)
+            else:
+                failed_starts.fail(node)
 
         run = services.play("migrate.yml")
 

@@ -174,5 +174,5 @@ def test_the_controller_accepts_the_certificates_that_the_client_accepts(library
         assert TimeLock([url], ca_path=ca_path).namespaces() == ["orders"]
         return
     with pytest.raises(Refusal) as refused:
-        TimeLock([url], deadline=2.0, ca_path=ca_path).namespaces()
+        TimeLock([url], ca_path=ca_path).namespaces()
     assert refused.value.code == "timelock-tls"

@@ -31,7 +31,7 @@ cd "$(dirname "$0")/../.." || exit 1
 [ "$JAVA_HOME" ] || { echo JAVA_HOME is not set; exit 1; }
 case "$1" in
 start) @FIRST@
-    @AS@ sh -c 'echo $$ >var/run/orders.pid; exec sleep 60' & ;;
+    @AS@ sh -c 'echo $$ >var/run/orders.pid; exec sleep 900' & ;;
 stop) kill "$(cat var/run/orders.pid)" ;;
 esac
 """

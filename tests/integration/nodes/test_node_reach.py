@@ -97,7 +97,7 @@ def test_servers_that_do_not_answer_are_waited_for_together_and_may_be_merely_sl
         findings = found(made.pem, *(f"https://127.0.0.1:{mute.getsockname()[1]}" for mute in (one, two)))
         assert [finding.weight for finding in findings] == [MAY_FAIL] * 2
         for mute in (one, two):
-            mute.setblocking(False)
+            mute.settimeout(120)
             mute.accept()[0].close()
 
 

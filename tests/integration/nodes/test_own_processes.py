@@ -17,6 +17,8 @@ __all__ = ["host"]
 
 KILLING = {"stop_kill": True}
 WITHOUT_PORTS = {"ports": []}
+STOP_SECONDS = 20
+"""The first half is waited out. In the second, the service is to end of SIGTERM."""
 
 
 @pytest.fixture
@@ -97,7 +99,7 @@ def test_a_pid_file_that_names_another_service_after_the_plan_is_refused_before_
 
 def test_a_pid_file_that_changes_during_the_stop_leads_no_signal_to_the_other_process(node):
     pid, other = started(node), node.spawn("sleep 600")
-    service = {"stop_command": f"/bin/sh -c 'echo {other} > {node.pid_file}'", "stop_timeout": 4, **KILLING}
+    service = {"stop_command": f"/bin/sh -c 'echo {other} > {node.pid_file}'", "stop_timeout": STOP_SECONDS, **KILLING}
     result = node.call("node_offline", service=service)
     assert result["code"] == "node-still-running" and f"Process {other} got no signal" in result["found"]
     assert node.lives(other) and not node.lives(pid)
@@ -130,7 +132,7 @@ def test_a_wrapper_of_the_service_and_of_nothing_else_is_stopped_with_it(node, w
     script = started(node, f"sh -c '{wrapper.format(node.command)}'")
     names(node, script)
     assert node.do("node_info")["objections"] == []
-    node.do("node_offline", service={"stop_timeout": 6})
+    node.do("node_offline", service={"stop_timeout": STOP_SECONDS})
     assert not node.lives(script) and not node.serves()
 
 
@@ -139,14 +141,14 @@ def test_a_process_with_neither_port_nor_named_configuration_gets_a_signal_only_
     planned = node.do("node_info", service=WITHOUT_PORTS)
     assert planned["objections"] == []
     assert "got no signal" in node.call("node_offline", service=WITHOUT_PORTS)["found"] and node.lives(pid)
-    node.do("node_offline", service=WITHOUT_PORTS, planned=planned["process"]["pids"])
+    node.do("node_offline", service={**WITHOUT_PORTS, "stop_timeout": STOP_SECONDS}, planned=planned["process"]["pids"])
     assert wait_for(lambda: not node.lives(pid), PATIENCE)
 
 
 def test_a_wrapper_that_starts_the_service_again_and_again_is_stopped_after_a_trial_of_the_hold(node):
     loop = f"{node.folder}/loop"
     node.host.write(loop, f"while :; do echo $$ > {loop}.pid; {node.command}; sleep 2; done\n")
-    service = {"pid_file": f"{loop}.pid", "start_command": f"setsid -f sh {loop}", "stop_timeout": 6}
+    service = {"pid_file": f"{loop}.pid", "start_command": f"setsid -f sh {loop}", "stop_timeout": STOP_SECONDS}
     started(node, f"sh {loop}")
     node.do("node_offline", service=service)
     assert node.do("node_offline", service=service, state="tried")["proofs"]

@@ -20,6 +20,7 @@ from lab.node.cassandra_bound import CassandraBoundStore
 from lab.node.cassandra_sessions import CassandraSessions
 from lab.node.failures import AtlasFailure
 from lab.node.key_value_service import CassandraService
+from lab.node.limits import CASSANDRA_RETRY_SECONDS
 from support import cassandra_here
 from support.fleet import wait_for
 from support.single_services import assert_sigterm_ends_it_within, burn, maker, names, one, start_and_fail
@@ -100,7 +101,7 @@ def test_it_goes_on_in_its_block_when_the_store_is_invalidated_under_it_and_then
     began = time.monotonic()
     with pytest.raises(RuntimeError, match="array too small: 1 < 8"):
         one.fresh()
-    assert time.monotonic() - began < 2, "no retries"
+    assert time.monotonic() - began < CASSANDRA_RETRY_SECONDS, "no retries"
 
 
 def test_it_comes_back_to_life_when_its_very_bound_is_put_back(one, rows):

@@ -10,13 +10,15 @@ import contextlib
 import socket
 import threading
 import time
+from types import SimpleNamespace
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import offline
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import sockets
 
 from lab import ports
-from support.node_parts.host import Host
-from support.node_parts.in_process import begin
+from support.node_parts.host import Host, wait_for
+from support.node_parts.in_process import PATIENCE, begin
 
 STORE = "127.77.9.1"
 CLIENT = "127.77.9.2"
@@ -94,26 +96,34 @@ def test_without_ports_every_port_that_something_listens_on_is_looked_at(store):
         assert name_of(one) not in [pair["local"] for pair in result["sockets"]]
 
 
-def test_it_waits_until_only_known_clients_are_left_and_looks_again(store):
+def test_it_waits_until_only_known_clients_are_left_and_looks_again(store, tmp_path, monkeypatch):
+    def sleep(seconds):
+        (tmp_path / "waits").touch()
+        time.sleep(seconds)
+
+    monkeypatch.setattr(sockets, "time", SimpleNamespace(monotonic=time.monotonic, sleep=sleep))
+    options = {"ports": [store.port], "wait": PATIENCE, "known": [f"{PEER}/32"], "addresses": [STORE]}
     with store.connect(PEER):
-        leaving = store.connect()
-        threading.Timer(3, leaving.close).start()
-        result = look(ports=[store.port], wait=20, known=[f"{PEER}/32"], addresses=[STORE])
+        with store.connect():
+            module = begin("kvs_sockets_info", options)
+            assert wait_for((tmp_path / "waits").exists)
+            time.sleep(1)
+        result = module.result()
     assert remotes(result) == [PEER]
-    assert 0.5 < result["elapsed_at_look"] < 15
+    assert 0.5 < result["elapsed_at_look"] < PATIENCE
 
 
 def test_it_waits_no_longer_than_it_was_told_and_tells_who_is_left(store):
     with store.connect():
         result = look(ports=[store.port], wait=0.3)
-    assert remotes(result) == [CLIENT] and result["elapsed_at_look"] < 5
+    assert remotes(result) == [CLIENT] and result["elapsed_at_look"] < PATIENCE
 
 
 def test_it_does_not_wait_for_the_clients_of_another_server_on_the_host(store):
     began = time.monotonic()
     with store.connect():
-        assert remotes(look(ports=[store.port], wait=20, addresses=["127.77.9.4"])) == [CLIENT]
-    assert time.monotonic() - began < 10
+        assert remotes(look(ports=[store.port], wait=PATIENCE, addresses=["127.77.9.4"])) == [CLIENT]
+    assert time.monotonic() - began < PATIENCE
 
 
 @pytest.mark.parametrize("option", ["known", "addresses"])
@@ -173,7 +183,8 @@ def test_a_connection_that_any_process_of_the_host_still_has_is_refused_and_the_
     assert not stop(connected, store)["failed"]
 
 
-def test_a_connection_that_goes_a_moment_later_is_waited_for(connected, store):
+def test_a_connection_that_goes_a_moment_later_is_waited_for(connected, store, monkeypatch):
+    monkeypatch.setattr(offline, "_PORT_SECONDS", PATIENCE)
     late = store.connect()
     threading.Timer(0.5, late.close).start()
     assert not stop(connected, store)["failed"]

@@ -116,7 +116,7 @@ def test_a_hidden_client_is_cut_off_and_the_service_goes_forward_and_back(lab, t
         assert "canary" not in run.output
         assert not [path for path in services.reports.iterdir() if "canary" in path.read_text()]
         pool.send_signal(signal.SIGCONT)
-        said = json.loads(pool.communicate("\n", timeout=30)[0])
+        said = json.loads(pool.communicate("\n", timeout=300)[0])
         assert len(said) == 9 and all("terminating connection" in one for one in said[:8]), said
         assert "not permitted to log in" in said[8]
         services.assert_migrated()

@@ -131,7 +131,7 @@ def test_a_hidden_client_s_sessions_are_worth_nothing_and_the_service_goes_forwa
     assert "canary" not in run.output
     (service,) = services.services
     pool.send_signal(signal.SIGCONT)
-    said = json.loads(pool.communicate(f"{services.store(service)[1]}\n", timeout=30)[0])
+    said = json.loads(pool.communicate(f"{services.store(service)[1]}\n", timeout=300)[0])
     assert len(said) == 17 and all("permission" in one for one in said[:16]), said
     assert "not permitted to log in" in said[16]
     services.assert_migrated()

@@ -39,8 +39,8 @@ def story(lab, tmp_path_factory):
         service.start()
         service.wait_healthy()
 
-        def change(everything: dict) -> None:
-            everything["vars"].update(timelock_session_wait=3, timelock_kvs_poolers=[f"127.0.0.1:{named}"])
+        def change(everything: dict, wait: int = 3) -> None:
+            everything["vars"].update(timelock_session_wait=wait, timelock_kvs_poolers=[f"127.0.0.1:{named}"])
             everything["children"]["postgres_poolers"] = {"hosts": {"pooler-1": None}}
 
         def idle(port: int) -> psycopg.Connection:
@@ -55,6 +55,7 @@ def story(lab, tmp_path_factory):
             late.enter_context(idle(named))
             late.enter_context(idle(found))
         told.modes = services.modes()
+        services.write(lambda everything: change(everything, wait=120))
         told.migrated = services.migrate()
         yield told
 

@@ -28,7 +28,6 @@ __all__ = ["lab"]
 def one(lab, tmp_path_factory):
     """A service of the test's own: a run that gets past the plan leaves a namespace, and its servers on record."""
     with fleet(lab, tmp_path_factory.mktemp("fleet"), 1) as services:
-        services.set(timelock_timeout=3)
         yield services
 
 
@@ -76,8 +75,7 @@ def _nobody_leads(target: str, status: int, body: bytes) -> tuple[int, bytes]:
 )  # fmt: skip
 def test_the_plan_refuses(one, alter, code):
     with proxies(one.lab.settings.timelock_urls, alter) as urls:
-        # The wait for an election must end before the timeout, which would cut off a server's last answer.
-        codes, reasons = _refused_by_the_plan(one, *_servers(urls), "-e", "timelock_timeout=30")
+        codes, reasons = _refused_by_the_plan(one, *_servers(urls))
     assert code in codes and urls[0] in reasons, reasons
 
 
@@ -153,7 +151,6 @@ def test_a_timelock_that_makes_no_more_namespaces_is_refused_before_anything_sto
 def test_a_timelock_that_may_create_no_namespace_is_refused_before_anything_stops(lab, tmp_path):
     """With can-create-new-clients: false the leader answers as if it did not lead, and does not list the namespace."""
     with fleet(lab, tmp_path, 1) as services:
-        services.set(timelock_timeout=3)
         name = services.services[0].name
 
         def create_none(target: str, status: int, body: bytes) -> tuple[int, bytes]:
@@ -246,10 +243,10 @@ def test_of_a_namespace_that_is_the_services_own_already_that_is_refused_by_the_
 @pytest.mark.long("faults")
 def test_a_namespace_that_was_fast_forwarded_too_far_is_refused_by_the_plan(lab, tmp_path):
     with fleet(lab, tmp_path, 1) as services:
-        services.set(timelock_timeout=3, timelock_adopt_namespace=True)
+        services.set(timelock_adopt_namespace=True)
         namespace = services.services[0].name
         leader = lab.settings.timelock_urls[lab.timelock.wake(namespace)]
-        connection = http.client.HTTPConnection(urlsplit(leader).netloc, timeout=5)
+        connection = http.client.HTTPConnection(urlsplit(leader).netloc, timeout=60)
         with contextlib.closing(connection):
             connection.request("POST", f"/{namespace}/timestamp-management/fast-forward?currentTimestamp={2**63 - 1}")
             assert connection.getresponse().status == 500

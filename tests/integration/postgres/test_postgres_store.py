@@ -27,7 +27,7 @@ from lab import ports
 from support import documented_statements
 from support.fleet import wait_for
 from support.store_contract import HOLDER, Contract
-from support.stores import opened, refused, withheld
+from support.stores import give_up_on, opened, refused, withheld
 
 __all__ = ["opened"]
 
@@ -51,9 +51,8 @@ class TestPostgres(Contract):
     pass
 
 
-@pytest.fixture
-def hasty(monkeypatch):
-    """Waits a moment where the product would wait for seconds."""
+def hasten(monkeypatch):
+    """Wait a moment where the product would wait for seconds."""
     monkeypatch.setattr(postgres_connection, "ANSWER_SECONDS", 0.5)
     monkeypatch.setattr(postgres_connection, "SETTLE_SECONDS", 1)
     monkeypatch.setattr(postgres_connection, "CONNECT_TIMEOUT_SECONDS", 2)
@@ -426,7 +425,7 @@ def await_alone(database):
     """The server ends its process for a session some time after the client has closed it."""
     count = "SELECT count(*) FROM pg_stat_activity WHERE datname = %s AND application_name <> 'atlasdb.timelock'"
     with database.server.connect() as session:
-        wait_for(lambda: session.execute(count, (database.name,)).fetchone() == (0,), "closed sessions stay", 10)
+        wait_for(lambda: session.execute(count, (database.name,)).fetchone() == (0,), "closed sessions stay")
 
 
 def test_sessions_of_the_service_are_seen_with_their_addresses_and_our_own_are_not(database, opened):
@@ -569,7 +568,7 @@ def test_a_lock_that_somebody_holds_is_refused_in_time_with_his_name(database, o
     assert refusal.code == "kvs-lock-held"
     for word in (str(holder.info.backend_pid), database.name, "psql of bob", "127.0.0.1", "idle in transaction"):
         assert word in refusal.found
-    assert time.monotonic() - began < 3
+    assert time.monotonic() - began < postgres_connection.ANSWER_SECONDS
     holder.rollback()
     assert store.invalidate(1010001, None).changed
 
@@ -617,6 +616,7 @@ class Wire:
         self._listener = socket.create_server(("127.0.0.1", 0))
         self.port = self._listener.getsockname()[1]
         self._swallowing = None
+        self.answered = threading.Event()
         self._late = []
         self._sockets = [self._listener]
         self._start(self._accept)
@@ -665,7 +665,7 @@ class Wire:
         else:
             self._swallowing = server
             server.sendall(data)
-            time.sleep(0.3)
+            self.answered.wait(120)
             if how == "after":
                 _end(client)
             else:
@@ -677,7 +677,9 @@ class Wire:
     def _back(self, server, client):
         with contextlib.suppress(OSError):
             while data := server.recv(65536):
-                if self._swallowing is not server:
+                if self._swallowing is server:
+                    self.answered.set()
+                else:
                     client.sendall(data)
         _end(client)
 
@@ -702,8 +704,10 @@ def wired(database, opened):
 
 @pytest.mark.parametrize("how", ["after", "silent"])
 def test_a_commit_whose_answer_is_lost_is_read_back_as_done(database, wired, monkeypatch, how):
-    monkeypatch.setattr(postgres_connection, "ANSWER_SECONDS", 1.5)
-    change = wired(how).invalidate(1010001, None)
+    store = wired(how)
+    if how == "silent":
+        give_up_on(monkeypatch, lambda: ["the commit"] * wired.wire.answered.is_set())
+    change = store.invalidate(1010001, None)
     assert (change.changed, change.before.bound, change.after.backup) == (True, 1010001, 1010001)
 
 
@@ -780,14 +784,16 @@ def test_a_read_survives_the_end_of_its_session(database, opened):
     assert store.read().bound == 1010001
 
 
-def test_a_server_that_has_stopped_answering_is_given_up_in_time(database, opened, hasty):
+def test_a_server_that_has_stopped_answering_is_given_up_in_time(database, opened, monkeypatch):
     store = opened(database.kvs)
     database.server.pause()
     try:
         began = time.monotonic()
-        refusal = refused(store.invalidate, 1010001, None)
+        with monkeypatch.context() as meanwhile:
+            hasten(meanwhile)
+            refusal = refused(store.invalidate, 1010001, None)
         assert refusal.code == "kvs-unreachable"
-        assert time.monotonic() - began < 10
+        assert time.monotonic() - began < postgres_connection.ANSWER_SECONDS
     finally:
         database.server.resume()
     assert opened(database.kvs).read().bound == 1010001

@@ -27,12 +27,16 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres i
 from lab.postgres import Postgres
 from support.fleet import fleet, lab, wait_for
 from support.module_calls import call
+from support.stores import give_up_on
 
 __all__ = ["lab"]
 
 BOUND = 1010001
 LIVE, INVALID = ["last_allocated"], ["legacy_last_allocated"]
-WAITING = "SELECT pid FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND application_name = 'atlasdb.timelock'"
+WAITING = (
+    "SELECT pid, query_start FROM pg_stat_activity"
+    " WHERE wait_event = 'SyncRep' AND application_name = 'atlasdb.timelock'"
+)
 
 
 @pytest.fixture(scope="module")
@@ -167,7 +171,7 @@ def test_what_only_the_primary_has_is_not_done_and_no_later_run_takes_it_for_don
     if change is restore:
         having(invalidate(kvs))
     with silent(servers.near), monkeypatch.context() as hasty:
-        hasty.setattr(postgres_connection, "ANSWER_SECONDS", 2)
+        give_up_on(hasty, lambda: rows(servers.primary, WAITING))
         for _run in range(2):
             result = change(kvs)
             assert (result["code"], result["fate_unknown"]) == ("kvs-standby-away", True)
@@ -180,7 +184,7 @@ def test_what_only_the_primary_has_is_not_done_and_no_later_run_takes_it_for_don
 
 
 def test_a_standby_that_is_connected_and_confirms_nothing_is_found_when_the_lock_is_taken(servers, kvs, monkeypatch):
-    monkeypatch.setattr(postgres_connection, "ANSWER_SECONDS", 2)
+    give_up_on(monkeypatch, lambda: rows(servers.primary, WAITING))
     with silent(servers.near):
         result = call(handover_record, kvs=kvs, service="orders", state="taken", run_id="first")
     rows(servers.primary, "DROP SCHEMA atlasdb_timelock CASCADE", "orders")
@@ -190,10 +194,12 @@ def test_a_standby_that_is_connected_and_confirms_nothing_is_found_when_the_lock
 @pytest.mark.parametrize("how", ["pg_cancel_backend", "pg_terminate_backend"])
 def test_a_wait_for_the_standby_that_somebody_ends_is_no_confirmation(servers, kvs, monkeypatch, how):
     rows(servers.primary, "ALTER ROLE orders SET client_min_messages = error")
-    monkeypatch.setattr(postgres_connection, "ANSWER_SECONDS", 4)
+    ended = []
+    give_up_on(monkeypatch, lambda: set(rows(servers.primary, WAITING)) - set(ended) if ended else ())
 
     def end_it() -> None:
-        ((pid,),) = wait_for(lambda: rows(servers.primary, WAITING), "no commit waits")
+        ended.extend(wait_for(lambda: rows(servers.primary, WAITING), "no commit waits"))
+        ((pid, _since),) = ended
         rows(servers.primary, f"SELECT {how}({pid})")
 
     with silent(servers.near):

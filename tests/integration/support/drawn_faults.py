@@ -157,8 +157,10 @@ class Draw(NamedTuple):
     def write_inventory(self, services: Fleet) -> None:
         """The inventory with the procedure's options, and with what lets the fault be made."""
         folder, node = services.inventory.parent, services.nodes[self.node]
-        common = {"timelock_quiet_seconds": 1, "timelock_timeout": 5, "timelock_store_timeout": 6}
-        common |= {"timelock_session_wait": 3, "atlasdb_start_timeout": 15}
+        common = {"timelock_quiet_seconds": 1, "timelock_store_timeout": 6}
+        if self.fault in (store_is_away, timelock_is_away, timelock_loses_its_quorum):
+            # Only these faults are waited out. With the others, what has a timeout is to succeed.
+            common |= {"timelock_timeout": 5, "timelock_session_wait": 3, "atlasdb_start_timeout": 15}
         common.update(PROCEDURES[self.procedure].variables)
         if self.procedure == "new list":
             # The same three servers, one of them by another name: whichever leads is on the list.

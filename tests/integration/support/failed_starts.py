@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 import shlex
-import sys
+from pathlib import Path
 
 from lab.service import Node
 from support.fleet import Fleet
@@ -33,10 +33,10 @@ def fail(node: Node, text: str = "serversList", lacking: bool = False) -> None:
     _before_start(node, f"{'! ' * lacking}{_has(node, text)} && echo {CAUSE} && exit 1")
 
 
-def hang(node: Node) -> None:
-    """Its process lives and never serves, if its configuration is for TimeLock."""
+def hang(node: Node, flag: Path) -> None:
+    """Its process lives and never serves, if its configuration is for TimeLock. Such a start writes `flag`."""
     started = f'setsid {node.command()} --start-seconds 3600 >/dev/null 2>&1 </dev/null & echo $! >"$PID_FILE"'
-    _before_start(node, f"if {_has(node, 'serversList')}; then {started}; exit; fi")
+    _before_start(node, f"if {_has(node, 'serversList')}; then {started}; : >{flag}; exit; fi")
 
 
 def break_start(node: Node) -> None:
@@ -44,13 +44,11 @@ def break_start(node: Node) -> None:
     _before_start(node, "no-such-java || exit")
 
 
-def die_soon(node: Node, text: str = "serversList", seconds: float = 3) -> None:
-    """It serves, and ends so many seconds later with CAUSE in its log, if its configuration has that text."""
-    serves = f"{sys.executable} -c 'import urllib.request as u; u.urlopen(\"{node.url}/health\")'"
-    end = f"until {serves}; do sleep 0.5; done; sleep {seconds}; echo ERROR {CAUSE} >>{node.log_path}; kill -9 $0"
-    started = f'setsid {node.command()} >>{node.log_path} 2>&1 </dev/null & echo $! >"$PID_FILE"'
-    killer = f"setsid timeout 120 sh -c {shlex.quote(end)} $! >/dev/null 2>&1 </dev/null &"
-    _before_start(node, f"if {_has(node, text)}; then {started}; {killer} exit; fi")
+def die(node: Node) -> None:
+    """It ends, with CAUSE in its log."""
+    node.kill()
+    with node.log_path.open("a") as log:
+        log.write(f"ERROR {CAUSE}\n")
 
 
 def copy_over_configuration(node: Node) -> None:

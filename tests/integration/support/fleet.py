@@ -80,6 +80,11 @@ def wait_for(condition: Callable[[], object], what: str, seconds: float = PATIEN
     return value
 
 
+def seconds_by(flag: Path, before: float, after: float) -> str:
+    """A timeout for the inventory that changes once there is the file `flag`: short only while it is to run out."""
+    return f"{{{{ {after} if '{flag}' is file else {before} }}}}"
+
+
 class Run:
     """One ansible-playbook, begun; `folder` is its own, and empty."""
 
@@ -105,7 +110,7 @@ class Run:
             assert self.waits_at(moment) or not ended, f"never at {moment}:\n{self.tail}"
             return self.waits_at(moment)
 
-        wait_for(reached, moment)
+        wait_for(reached, moment, LONGEST_RUN_SECONDS)
 
     def waits_at(self, moment: str) -> bool:
         return (self._folder / f"{moment}.reached").exists()

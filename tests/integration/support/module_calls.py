@@ -68,7 +68,7 @@ def ansible(tmp_path):
             },
             capture_output=True,
             text=True,
-            timeout=60,
+            timeout=600,
         )
         printed = process.stdout + process.stderr
         _before, arrow, result = process.stdout.partition(" => ")

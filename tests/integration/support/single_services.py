@@ -81,5 +81,5 @@ def start_and_fail(node):
     before = len(node.log())
     node.start()
     process = node.process()
-    assert process is None or not processes.wait_gone([process], 20), "it did not end"
+    assert process is None or not processes.wait_gone([process], 120), "it did not end"
     return node.log()[before:]

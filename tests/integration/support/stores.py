@@ -7,10 +7,15 @@
 from __future__ import annotations
 
 import contextlib
+import threading
+import time
+from collections.abc import Callable, Iterable
+from types import SimpleNamespace
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import connection
 
 
 @pytest.fixture
@@ -30,6 +35,30 @@ def refused(call, *arguments) -> Refusal:
     with pytest.raises(Refusal) as raised:
         call(*arguments)
     return raised.value
+
+
+def give_up_on(monkeypatch, unanswered: Callable[[], Iterable]) -> None:
+    """The wait for PostgreSQL's answer is over at once for each new thing that ``unanswered`` names.
+
+    A short timeout would also end the transactions that are merely slow.
+    """
+    given_up = set()
+
+    class Timer(threading.Timer):
+        def run(self):
+            deadline = time.monotonic() + self.interval
+            while not self.finished.wait(0.05):
+                new = set(unanswered()) - given_up
+                if new or time.monotonic() > deadline:
+                    given_up.update(new)
+                    self.function()
+                    return
+
+    def monotonic() -> float:
+        return time.monotonic() + len(given_up) * connection.ANSWER_SECONDS
+
+    monkeypatch.setattr(connection, "threading", SimpleNamespace(Timer=Timer))
+    monkeypatch.setattr(connection, "time", SimpleNamespace(monotonic=monotonic, sleep=time.sleep))
 
 
 @contextlib.contextmanager

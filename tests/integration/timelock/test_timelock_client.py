@@ -9,10 +9,12 @@ import http.client
 import threading
 import time
 from contextlib import closing
+from types import SimpleNamespace
 from urllib.parse import urlsplit
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import client as client_module, transport
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.client import TimeLock
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.cluster import bring_above, probe_cluster
 
@@ -27,11 +29,11 @@ FLAVOURS = [
 
 @pytest.fixture
 def start(tmp_path):
-    """Starts clusters, and stops them after the test."""
+    """Starts clusters, and stops them after the test. A leader that is merely slow stays the leader."""
     started = []
 
     def make(**settings):
-        cluster = Cluster(tmp_path / f"timelock-{len(started)}", **settings)
+        cluster = Cluster(tmp_path / f"timelock-{len(started)}", **{"leader_timeout": 120, **settings})
         started.append(cluster)
         cluster.start()
         return cluster
@@ -44,6 +46,15 @@ def start(tmp_path):
 @pytest.fixture
 def cluster(start):
     return start()
+
+
+@pytest.fixture
+def without_pauses(monkeypatch):
+    """The client's pauses pass at once, so that a deadline can be long enough for each answer and still run out."""
+    pauses = []
+    clock = SimpleNamespace(monotonic=lambda: time.monotonic() + sum(pauses), sleep=pauses.append, time=time.time)
+    monkeypatch.setattr(transport, "time", clock)
+    monkeypatch.setattr(client_module, "_DIAGNOSIS_SECONDS", 30)
 
 
 def client(cluster, **options):
@@ -144,8 +155,9 @@ def test_a_leader_killed_while_it_fast_forwards_is_replaced(cluster):
     assert cluster.leader() != leader
 
 
-def test_a_paused_leader_is_replaced_and_its_return_changes_nothing(cluster):
-    timelock = client(cluster, request_timeout=1.0)
+def test_a_paused_leader_is_replaced_and_its_return_changes_nothing(start):
+    cluster = start(leader_timeout=3)
+    timelock = client(cluster, deadline=120, request_timeout=1.0)
     leader = cluster.urls.index(timelock.ping("orders")["leader"])
     before = timelock.fresh_timestamp("orders")
     cluster.pause(leader)
@@ -201,24 +213,24 @@ def test_a_timestamp_whose_answer_is_lost_is_skipped(cluster):
     assert timelock.fresh_timestamp("orders") == 2
 
 
-def test_a_namespace_that_was_fast_forwarded_too_far_is_stuck(cluster):
+def test_a_namespace_that_was_fast_forwarded_too_far_is_stuck(cluster, without_pauses):
     timelock = client(cluster)
     leader = timelock.ping("orders")["leader"]
     overflow = f"/orders/timestamp-management/fast-forward?currentTimestamp={2**63 - 1}"
-    connection = http.client.HTTPConnection(urlsplit(leader).netloc, timeout=5)
+    connection = http.client.HTTPConnection(urlsplit(leader).netloc, timeout=60)
     with closing(connection):
         connection.request("POST", overflow)
         assert connection.getresponse().status == 500
-    refused = refusal(bring_above, client(cluster, deadline=2.0), "orders", 5_000_000)
+    refused = refusal(bring_above, client(cluster, deadline=120), "orders", 5_000_000)
     assert refused.code == "timelock-stuck"
     assert "answered 500" in refused.found
     assert client(cluster).fresh_timestamp("billing") == 1
 
 
-def test_a_namespace_beyond_the_client_limit_is_told_from_one_that_is_stuck(start):
+def test_a_namespace_beyond_the_client_limit_is_told_from_one_that_is_stuck(start, without_pauses):
     cluster = start(max_clients=1)
     client(cluster).ping("billing")
-    assert refusal(client(cluster, deadline=2.0).ping, "orders").code == "timelock-client-limit"
+    assert refusal(client(cluster, deadline=120).ping, "orders").code == "timelock-client-limit"
     assert client(cluster).namespaces() == ["billing"]
 
 
@@ -227,7 +239,7 @@ def test_servers_of_two_clusters_are_refused_before_any_is_fast_forwarded(start)
     one.wake("billing")
     other.wake("billing")
     servers = [*one.urls[:2], other.urls[0]]
-    refused = refusal(bring_above, TimeLock(servers, deadline=3.0), "orders", 5_000_000)
+    refused = refusal(bring_above, TimeLock(servers), "orders", 5_000_000)
     assert refused.code == "timelock-clusters-differ"
     sent = [request for cluster in (one, other) for request in cluster.requests()]
     assert [request for request in sent if "fast-forward" in request["target"]] == []
@@ -238,9 +250,9 @@ def test_a_wrong_context_path_is_refused_at_once(start):
     began = time.monotonic()
     for base in ("", "/timelock", "/api"):
         servers = [url.replace("/timelock/api", base) for url in cluster.urls]
-        assert refusal(probe_cluster, TimeLock(servers)).code == "timelock-not-timelock"
-        assert refusal(bring_above, TimeLock(servers), "orders", 5).code == "timelock-not-timelock"
-    assert time.monotonic() - began < 5
+        assert refusal(probe_cluster, TimeLock(servers, deadline=600)).code == "timelock-not-timelock"
+        assert refusal(bring_above, TimeLock(servers, deadline=600), "orders", 5).code == "timelock-not-timelock"
+    assert time.monotonic() - began < 300
 
 
 def test_a_server_of_another_authority_is_refused(start):

@@ -22,7 +22,7 @@ PASSPHRASE = b"hunter2"
 
 def refusal(url, do=None, **options):
     with pytest.raises(Refusal) as refused:
-        TimeLock([url], deadline=2.0, **options).namespaces()
+        TimeLock([url], **options).namespaces()
     assert refused.value.code == "timelock-tls"
     assert do in (None, refused.value.do)
     return refused.value.found

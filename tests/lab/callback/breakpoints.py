@@ -30,7 +30,7 @@ description:
     kill it there.
 """
 
-PATIENCE_SECONDS = 300
+PATIENCE_SECONDS = 3600
 WAYS = ("migrate", "automated", "reverse", "automatic", "rename", "rename_back", "new_list", "rehearse", "rolling")
 AROUND_A_STEP = tuple(f"{name}.yml" for name in (*WAYS, "handover", "note", "roll_back"))
 

@@ -143,6 +143,10 @@ class HostNode(Node):
         else:
             self._write_script()
 
+    def _ask_health(self) -> tuple[int, bytes]:
+        """Its host may be down or cut off, and cannot be asked about the process."""
+        return self._ask("GET", "/health", 10)
+
     def _write_program(self) -> None:
         program = PROGRAM.format(
             service=self.service.name, command=self.command(), user=programs.USER, folder=self.folder,

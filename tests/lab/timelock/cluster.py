@@ -14,7 +14,7 @@ import time
 import urllib.error
 import urllib.request
 
-from lab import processes, wrong_clock
+from lab import ports, processes, wrong_clock
 from lab.timelock.tls import authority_path, make_authority
 
 TESTS = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -111,7 +111,7 @@ class Cluster:
         ended = [process for process in map(self._process, range(self.size)) if process is not None]
         for process in ended:
             processes.send(process, signal.SIGKILL)
-        left = processes.wait_gone(ended, 10)
+        left = processes.wait_gone(ended, processes.KILLED_SECONDS)
         if left:
             raise TimeoutError(f"still there after SIGKILL: {left}")
 
@@ -122,7 +122,7 @@ class Cluster:
     def kill(self, index):
         """End the node as a crash would (SIGKILL), and wait until it is gone."""
         process = self._signal(index, signal.SIGKILL)
-        if processes.wait_gone([process], 10):
+        if processes.wait_gone([process], processes.KILLED_SECONDS):
             raise TimeoutError(f"node {index} is still there after SIGKILL")
 
     def pause(self, index):
@@ -156,7 +156,7 @@ class Cluster:
                 return index
         return None
 
-    def wake(self, namespace, seconds=10.0):
+    def wake(self, namespace, seconds=120.0):
         """Ping the namespace at every node until one leads, as an operator does after a start; return its index.
 
         This creates the namespace. Raises TimeoutError.
@@ -192,7 +192,7 @@ class Cluster:
         opener = urllib.request.build_opener(
             urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context))
         try:
-            with opener.open(request, timeout=1.0) as answer:
+            with opener.open(request, timeout=processes.answer_seconds(self._process(index))) as answer:
                 return answer.status, answer.read().decode()
         except urllib.error.HTTPError as error:
             return error.code, ""
@@ -205,7 +205,7 @@ class Cluster:
     def _listen(self, node):
         sockets = []
         for name in PORTS:
-            listener = _bind(node.get(name, 0))
+            listener = _bind(node.get(name) or ports.free_port())
             node[name] = listener.getsockname()[1]
             sockets.append(listener)
         node["url"] = "{}://127.0.0.1:{}{}".format(self._scheme, node["application"], self._settings["context_path"])
@@ -234,7 +234,7 @@ class Cluster:
             listener.close()
 
     def _await_ready(self, index):
-        deadline = time.monotonic() + 30
+        deadline = time.monotonic() + 120
         while time.monotonic() < deadline:
             if not self.runs(index):
                 raise RuntimeError(f"TimeLock node {index} did not start: {self._log_end(index)}")
@@ -269,7 +269,8 @@ class Cluster:
         self._send(index, dict(fault, op="fault"))
 
     def _send(self, index, message):
-        with socket.create_connection(("127.0.0.1", self._settings["nodes"][index]["peer"]), timeout=5) as connection:
+        address = ("127.0.0.1", self._settings["nodes"][index]["peer"])
+        with socket.create_connection(address, processes.answer_seconds(self._process(index))) as connection:
             message = dict(message, cluster=self._settings["id"], number=0)
             connection.sendall(json.dumps(message).encode() + b"\n")
             if not connection.makefile().readline():

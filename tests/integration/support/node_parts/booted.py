@@ -103,7 +103,7 @@ class Node:
 
     def serves(self) -> bool:
         ask = f"exec 3<>/dev/tcp/{self.host.address}/{self.port}; echo GET >&3; cat <&3"
-        return "200" in self.host.run("timeout", "5", "bash", "-c", ask, check=False).stdout
+        return "200" in self.host.run("timeout", "20", "bash", "-c", ask, check=False).stdout
 
     def await_serving(self) -> Node:
         assert wait_for(self.serves, PATIENCE), "the test's own service did not start"

@@ -127,7 +127,8 @@ def _write_some(path: str) -> None:
         append(path, entry("stop", WHO))
 
 
-def test_lines_of_many_processes_stand_in_the_order_of_their_times(tmp_path):
+def test_lines_of_many_processes_stand_in_the_order_of_their_times(tmp_path, monkeypatch):
+    monkeypatch.setattr(journal, "_TURN_SECONDS", 600)
     path = str(tmp_path / "r1.jsonl")
     with ProcessPoolExecutor(8) as pool:
         list(pool.map(_write_some, [path] * 8))

@@ -14,7 +14,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands import program
 
 
-def shell(script, seconds=20):
+def shell(script, seconds=120):
     return program.ask(["/bin/sh", "-c", script], seconds)
 
 
@@ -71,9 +71,9 @@ def test_a_program_that_does_not_answer_in_time_is_ended_with_what_it_began(tmp_
     readings = iter([0.0, 0.0])
     monkeypatch.setattr(program, "time", SimpleNamespace(monotonic=lambda: next(readings, 600.0)))
     with pytest.raises(TimeoutError):
-        shell(f"sleep 60 & echo $! >{tmp_path}/child; echo begun; wait", 600)
+        shell(f"sleep 900 & echo $! >{tmp_path}/child; echo begun; wait", 600)
     child = (tmp_path / "child").read_text().strip()
-    deadline = time.monotonic() + 10
+    deadline = time.monotonic() + 120
     while _state_and_parent(child)[0] not in "ZX":
         assert time.monotonic() < deadline
         time.sleep(0.02)
