@@ -9,7 +9,7 @@ import os
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
-from bench.rounds import FORKS, NODES_OF_A_PLANNED_SERVICE, RELEASE, Bench, Measured, Round, Shape
+from bench.rounds import FORKS, NODES_OF_A_PLANNED_SERVICE, RELEASE, UNWATCHED, Bench, Measured, Round, Shape
 from bench.table import machine, percentile, say_missed
 
 JVM_SECONDS = 10
@@ -69,8 +69,8 @@ PLAYED = {"ping": "ping", "bare": "bare playbook", "release": "0.3.0", "checkout
 SECTION = f"""\
 ## One service
 
-`make bench` compares `migrate.yml` with a bare restart, and `plan.yml` with Ansible's `ping`. It measures release 0.3.0
-(commit {RELEASE}) in the same run, and needs what `make test` needs. `make bench ONLY=wide` measures one case.
+`make bench` compares `migrate.yml` with a bare restart, and `plan.yml` with Ansible's `ping`. Release 0.3.0
+(commit {RELEASE}) migrates in the same run. It needs what `make test` needs. `make bench ONLY=wide` measures one case.
 
 | case | nodes |
 |---|---|
@@ -118,7 +118,7 @@ def describe(case: str, played: Round) -> str:
     """A round, while the bench runs."""
     lines = []
     for name, run in played.items():
-        seen = "".join(f"{one} {getattr(run.seen, one):.2f}, " for one in SEEN if run.seen)
+        seen = "".join(f"{one} {getattr(run.seen, one):.2f}, " for one in SEEN if run.seen != UNWATCHED)
         expected = f", expected outage {run.expected_outage}" if run.expected_outage else ""
         lines.append(f"{case}, {PLAYED[name]}: {seen}whole {run.clock:.1f}, processor {run.processor:.1f}{expected} s")
     return "\n".join(lines)
@@ -128,7 +128,7 @@ def render(results: Mapping[str, Sequence[Round]], connection: str, load: float)
     """The section; `load`: of the machine when the bench began."""
     judged = [_judge(ratio, results[ratio.case]) for ratio in RATIOS if ratio.case in results]
     is_short = any(len(rounds) < CASES[case].rounds for case, rounds in results.items())
-    has_release = all("release" in rounds[0] for rounds in results.values())
+    has_release = all(is_missed is not None for _row, is_missed in judged)
     return SECTION.format(
         remarks=(SHORT if is_short else "") + ("" if has_release else NO_RELEASE),
         missed=say_missed([is_missed for _row, is_missed in judged if is_missed is not None]),
@@ -143,10 +143,11 @@ def render(results: Mapping[str, Sequence[Round]], connection: str, load: float)
 
 def _judge(ratio: Ratio, rounds: Sequence[Round]) -> tuple[str, bool | None]:
     """The ratio's row, and whether its budget is missed; None if it has none without the release."""
-    release, found = (
-        percentile([ratio.of(one[name], one) for one in rounds], 0.5) if name in rounds[0] else None
-        for name in ("release", "checkout")
-    )
+
+    def median(name: str) -> float:
+        return percentile([ratio.of(one[name], one) for one in rounds], 0.5)
+
+    found, release = median("checkout"), median("release") if "release" in rounds[0] else None
     limit = (release and ratio.limit * release) if ratio.times_the_release else ratio.limit
     is_missed = None if limit is None else found > limit
     cells = ["" if figure is None else f"{figure:.2f}" for figure in (release, found, limit)]
@@ -156,7 +157,7 @@ def _judge(ratio: Ratio, rounds: Sequence[Round]) -> tuple[str, bool | None]:
 
 def _seconds(case: str, name: str, rounds: Sequence[Round]) -> str:
     runs = [one[name] for one in rounds]
-    seen = [[getattr(run.seen, one) for run in runs if run.seen] for one in SEEN]
+    seen = [[getattr(run.seen, one) for run in runs if run.seen != UNWATCHED] for one in SEEN]
     columns = [*seen, [run.clock for run in runs], [run.processor for run in runs]]
     cells = [f"{percentile(column, 0.5):.1f}" if column else "" for column in columns]
     return f"| `{case}` | {len(rounds)} | {PLAYED[name]} | {' | '.join(cells)} |"

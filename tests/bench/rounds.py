@@ -38,6 +38,7 @@ FORKS = 5
 ADDRESSES = [f"127.0.1.{number}" for number in range(1, 4)]
 NODES_OF_A_PLANNED_SERVICE = 4
 TAIL_LINES = 40
+UNWATCHED = Figures(0, 0, 0, {})
 
 _NUMBERS = itertools.count(1)
 
@@ -55,8 +56,8 @@ class Measured(NamedTuple):
 
     clock: float
     processor: float
-    seen: Figures | None = None
-    expected_outage: float | None = None
+    seen: Figures = UNWATCHED
+    expected_outage: float = 0
 
 
 Round = dict[str, Measured]
@@ -96,10 +97,7 @@ class Bench:
         # One PostgreSQL has no room for eight sessions of each.
         with self._new_services(count, NODES_OF_A_PLANNED_SERVICE, sessions=1) as services:
             fleet = _Fleet(self, services)
-            played = {"ping": fleet.ping(), "checkout": fleet.play("playbooks/plan.yml")}
-            if self.release:
-                played["release"] = fleet.play("playbooks/plan.yml", self.release)
-            return played
+            return {"ping": fleet.ping(), "checkout": fleet.play("playbooks/plan.yml")}
 
     @contextlib.contextmanager
     def _new_services(self, count: int, nodes: int, sessions: int = 0) -> Iterator[list[Service]]:
@@ -222,4 +220,4 @@ class _WatchedService(_Fleet):
         measured = self.observe("playbooks/migrate.yml", collection)
         (report,) = self.folder.glob("timelock-reports/*.json")
         end = json.loads(report.read_text())["services"][self.service.name]["end"]
-        return measured._replace(expected_outage=end["expected_seconds"])
+        return measured._replace(expected_outage=end["expected_seconds"] or 0)
