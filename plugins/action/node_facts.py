@@ -12,8 +12,11 @@ from typing import Any
 from ansible.errors import AnsibleError
 from ansible.plugins.action.gather_facts import ActionModule as GathersFacts
 
+from ..plugin_utils.actions.preload import preload
 from ..plugin_utils.actions.reconnecting import Reconnecting
 from ..plugin_utils.hooks.task_files import OPTIONS, runs_hooks
+
+preload()
 
 
 class ActionModule(Reconnecting, GathersFacts):
