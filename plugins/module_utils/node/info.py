@@ -17,7 +17,6 @@ import time
 
 from ..refusal import Refusal
 from . import offline, staging
-from .commands.as_service import Place
 from .commands.launch import predict_stop
 from .failed_start.cause import Cause, shorten
 from .files import disk, hold, plain_file, switching
@@ -29,7 +28,6 @@ from .node import Node
 from .processes.java import java_options, routing_options
 from .processes.probe import Look
 from .service import Service
-from .tls.reach import reach
 
 
 def look(
@@ -118,6 +116,10 @@ def _how_to_start(node: Node) -> str:
 
 
 def _reach(node: Node, seen: Look, marker: dict | None, timelock: dict) -> dict:
+    # A node compiles what it imports at each call, and the last reading and the status do not try TimeLock.
+    from .commands.as_service import Place
+    from .tls.reach import reach
+
     settings = json.loads(timelock["ssl_json"])
     found = reach(Place.of(node, seen, marker), timelock["servers"], settings, timelock["connect"])
     return {**found, "detours": routing_options(node.processes, seen.pids)}

@@ -10,29 +10,39 @@ from typing import Any
 
 from ..processes.procfs import Processes
 from ..service import Service
-from .container import Container
 from .interface import Manager
-from .pid_command import PidCommand
-from .scripts import Sls, SysVInit
-from .supervisord import Supervisord
-from .systemd import Systemd
 
-MANAGERS: dict[str, Any] = {
-    "systemd": Systemd,
-    "sysvinit": SysVInit,
-    "sls": Sls,
-    "command": PidCommand,
-    "supervisord": Supervisord,
-    "podman": Container,
-    "docker": Container,
-}
+MANAGERS = ("systemd", "sysvinit", "sls", "command", "supervisord", "podman", "docker")
+
+
+def manager_class(name: str) -> Any:
+    """The class for one of MANAGERS. Only its own file is imported, since a node compiles that anew at each call."""
+    if name == "systemd":
+        from .systemd import Systemd
+
+        return Systemd
+    if name == "command":
+        from .pid_command import PidCommand
+
+        return PidCommand
+    if name == "supervisord":
+        from .supervisord import Supervisord
+
+        return Supervisord
+    if name in ("podman", "docker"):
+        from .container import Container
+
+        return Container
+    from .scripts import Sls, SysVInit
+
+    return {"sls": Sls, "sysvinit": SysVInit}[name]
 
 
 def manager_of(service: Service, processes: Processes, facts: dict) -> Manager:
     """The manager that the inventory names. ``facts`` as in ``Manager.recalling``."""
-    return MANAGERS[service.manager](service, processes).recalling(facts)
+    return manager_class(service.manager)(service, processes).recalling(facts)
 
 
 def has_pid_file(name: object) -> bool:
     """Whether ``name`` is that of a manager which heeds the inventory's pid file."""
-    return any(name == known and manager.has_pid_file for known, manager in MANAGERS.items())
+    return name in MANAGERS and manager_class(str(name)).has_pid_file

@@ -331,9 +331,11 @@ class Probe:
         Containers of other services may have the same arguments in the same folder.
         """
         main = {pid for pid in look.state.main & set(look.pids) if not FileView(self._processes, pid).has_own_root}
+        folders = set(map(self._processes.working_folder, main))
         likes = {self._processes.likeness(pid) for pid in main} - {None}
-        others = {self._processes.likeness(pid) for pid in set(self._processes.pids()) - set(look.pids)}
-        return sorted(likes - others)
+        others = set(self._processes.pids()) - set(look.pids) if likes else set()
+        beside = (pid for pid in others if self._processes.working_folder(pid) in folders)
+        return sorted(likes - set(map(self._processes.likeness, beside)))
 
 
 def _among(processes: Iterable[Process], seen: list[dict]) -> set[int]:

@@ -137,10 +137,15 @@ def own_ipv6(text: str) -> set[str]:
 
 def _address(text: str) -> tuple[str, int]:
     address, port = text.split(":")
+    return _from_hex(address), int(port, 16)
+
+
+@functools.lru_cache(maxsize=4096)
+def _from_hex(address: str) -> str:
     words = [int(address[at:at + 8], 16) for at in range(0, len(address), 8)]
     packed = struct.pack(f"={len(words)}I", *words)
     family = socket.AF_INET if len(words) == 1 else socket.AF_INET6
-    return socket.inet_ntop(family, packed), int(port, 16)
+    return socket.inet_ntop(family, packed)
 
 
 def endpoint(address: str, port: int) -> str:

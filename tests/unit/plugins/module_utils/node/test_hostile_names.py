@@ -18,7 +18,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files import
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.epoch import Run
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.names import Beside
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers import systemd
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.by_name import MANAGERS
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.by_name import manager_class
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service import Service
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
@@ -69,7 +69,7 @@ def test_a_hold_has_one_key_whatever_anything_is_called_or_the_path_is_refused(p
 def test_a_unit_is_a_name_or_refused(name):
     service = Service.from_options("orders", _options("systemd", name))
     try:
-        manager = MANAGERS["systemd"](service, SimpleNamespace())
+        manager = manager_class("systemd")(service, SimpleNamespace())
     except Refusal as refusal:
         assert refusal.code == "probe-blind" and refusal.found.isprintable()
         return
@@ -80,7 +80,7 @@ def test_a_unit_is_a_name_or_refused(name):
 @pytest.mark.parametrize("unit", ["orders", "orders@1", "my-app_2", r"dev-\x2d", "com.acme.orders", "orders@a.b"])
 def test_names_of_real_services_are_taken_with_their_ending_and_without(unit):
     for name in (unit, f"{unit}.service"):
-        manager = MANAGERS["systemd"](Service.from_options("o", _options("systemd", name)), SimpleNamespace())
+        manager = manager_class("systemd")(Service.from_options("o", _options("systemd", name)), SimpleNamespace())
         assert (manager.start[-1], manager.stop[-1]) == (f"{unit}.service", f"{unit}.service")
 
 
@@ -88,7 +88,7 @@ def test_names_of_real_services_are_taken_with_their_ending_and_without(unit):
 def test_a_unit_that_is_no_service_is_refused(unit):
     service = Service.from_options("orders", _options("systemd", unit))
     with pytest.raises(Refusal, match="but not a service") as refused:
-        MANAGERS["systemd"](service, SimpleNamespace())
+        manager_class("systemd")(service, SimpleNamespace())
     assert refused.value.code == "probe-blind" and f"{unit}.service" in refused.value.do
 
 
@@ -110,7 +110,8 @@ def test_an_escaped_name_is_known_as_each_systemctl_shows_it(monkeypatch, tmp_pa
     lines = f"DropInPaths=/run/other.conf {drop_in}\nBoundBy=all.target {ui}\nActiveState=active\n"
     monkeypatch.setattr(systemd, "UNIT_FOLDER", str(tmp_path))
     monkeypatch.setattr(program, "ask", lambda _arguments, _seconds: Answer(0, lines, ""))
-    manager = MANAGERS["systemd"](Service.from_options("o", _options("systemd", r"orders\x2dapi")), SimpleNamespace())
+    service = Service.from_options("o", _options("systemd", r"orders\x2dapi"))
+    manager = manager_class("systemd")(service, SimpleNamespace())
     manager.install_barrier("/etc/orders/.held")
     assert manager.after_stop()["stops_along"] == [r"ui\x2d1.service"]
 
@@ -119,7 +120,7 @@ def test_an_escaped_name_is_known_as_each_systemctl_shows_it(monkeypatch, tmp_pa
 def test_a_command_is_a_list_of_arguments_that_no_shell_reads(arguments):
     command = shlex.join(arguments)
     service = Service.from_options("orders", _options("command", "x", start_command=command, pid_file="/run/x"))
-    assert MANAGERS["command"](service, SimpleNamespace()).start == arguments
+    assert manager_class("command")(service, SimpleNamespace()).start == arguments
 
 
 @given(NAMES, st.sampled_from(["sls", "sysvinit"]))
@@ -127,7 +128,7 @@ def test_a_command_is_a_list_of_arguments_that_no_shell_reads(arguments):
 @example("--help", "sysvinit")
 def test_a_script_is_one_file_and_never_an_option(name, manager):
     service = Service.from_options("orders", _options(manager, name))
-    made = MANAGERS[manager](service, SimpleNamespace())
+    made = manager_class(manager)(service, SimpleNamespace())
     for command, word in ((made.start, "start"), (made.stop, "stop")):
         assert command[1:] == [word] and "/" in command[0] and name.strip("/") in command[0]
 
@@ -175,7 +176,7 @@ def test_of_a_command_that_cannot_be_used_no_password_is_told(option, command):
 )
 def test_commands_that_would_fail_in_the_outage_are_named_before(start, stop, found, is_grave):
     service = Service.from_options("orders", _options("command", "x", start_command=start, stop_command=stop))
-    manager = MANAGERS["command"](service, SimpleNamespace())
+    manager = manager_class("command")(service, SimpleNamespace())
     slips = manager.slips()
     assert [(found in slip.found, slip.is_grave) for slip in slips] == ([(True, is_grave)] if found else [])
     assert "hunter2" not in str(slips)
