@@ -8,7 +8,7 @@ from __future__ import annotations
 
 
 class ModuleDocFragment:
-    DOCUMENTATION = r"""
+    NAMES = r"""
 options:
   path:
     description: The service's configuration file (install configuration) on the node. Absolute.
@@ -21,6 +21,9 @@ options:
     description: Name of the service that the node belongs to.
     type: str
     required: true
+"""
+
+    _SERVICE = r"""
   service:
     description: How the service is started, stopped and monitored on the node.
     type: dict
@@ -96,7 +99,7 @@ notes:
     root.
 """
 
-    EFFECTS = r"""
+    RUN = r"""
 options:
   epoch:
     description:
@@ -112,9 +115,28 @@ options:
     description: The name of the person who started the run. The held file shows this name.
     type: str
     required: true
+"""
+
+    _LOCK_TIMEOUT = r"""
   lock_timeout:
     description: Seconds to wait for another module that works on the same node. After that, this module refuses with
       C(operator-locked).
     type: int
     default: 60
 """
+
+    WAIT = r"""
+options:
+  wait:
+    description:
+      - With V(false) the module returns at once, with C(under_way=true) and no proof, and the node does the work in the
+        background. So more nodes can be on their way than Ansible has forks.
+      - Then call the module again with the same options, and with V(true). That call waits for the work, reports its
+        changes or its refusal, and takes the proofs. If the work was cut short, it does the rest.
+    type: bool
+    default: true
+    version_added: 0.4.0
+"""
+
+    DOCUMENTATION = NAMES + _SERVICE
+    EFFECTS = RUN + _LOCK_TIMEOUT

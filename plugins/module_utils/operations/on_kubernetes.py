@@ -57,8 +57,8 @@ def on_kubernetes(module: str, arguments: Parameters, check_mode: bool) -> Resul
     if validated.error_messages:
         return {"failed": True, "msg": " ".join(validated.error_messages)}
     parameters, result = validated.validated_parameters, {"changed": False}
-    if not parameters.get("wait", True):
-        return result
+    if not parameters.get("wait", True):  # The call that waits follows, and does it all.
+        return {**result, "under_way": True}
     try:
         _work(module, parameters, check_mode, result)
     except WouldChange:

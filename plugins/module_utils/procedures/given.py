@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 from ..planning.service_plan import NOTHING, ServicePlan
@@ -64,6 +65,8 @@ class Known(NamedTuple):
     """The logins of the wave's other services in the same database. They stop together with this one."""
     run: Result | None = None
     """What a node is told of the run, once the lock is taken."""
+    idle: Result | None = None
+    """The ``Idle`` period of the namespace that the service is on, up to the run's last timestamp before the stop."""
     prepared: Outage | None = None
 
     @classmethod
@@ -104,16 +107,13 @@ class Part(NamedTuple):
     """Whether the stop is followed by a fence, or by a check on the store's hosts."""
 
 
-class Failure(NamedTuple):
+@dataclass
+class Failure(results.StepResult):
     """The step that has failed. ``fate_unknown``: whether its effect may still happen."""
 
     step: str = ""
     code: str = ""
     fate_unknown: bool = False
-
-    @classmethod
-    def of(cls, failure: Result | None) -> Failure:
-        return cls(**{key: value for key, value in (failure or {}).items() if key in cls._fields})
 
 
 class Given(NamedTuple):

@@ -92,8 +92,8 @@ def bring_above(timelock: TimeLock, namespace: str, timestamp: int, check_mode: 
     if problem:
         raise Refusal("bound-out-of-range", problem)
     if check_mode:
-        leader = probe_cluster(timelock)["leader"]
-        return _result(True, None, None, leader, None, asked=False)
+        unknown = dict.fromkeys(("before", "fresh_timestamp", "taken"))
+        return {"changed": True, "leader": probe_cluster(timelock)["leader"], "asked": False, **unknown}
     leader = timelock.ping(namespace)["leader"]
     before = timelock.fresh_timestamp(namespace)
     changed = before <= timestamp
@@ -108,20 +108,8 @@ def bring_above(timelock: TimeLock, namespace: str, timestamp: int, check_mode: 
                 f"Namespace {namespace} gave the fresh timestamp {fresh} after the fast-forward to {timestamp}."
                 " It must be higher.",
             )
-    return _result(changed, before, fresh, leader, taken, asked=True)
-
-
-def _result(
-    changed: bool, before: int | None, fresh: int | None, leader: str | None, taken: dict | None, *, asked: bool
-) -> dict:
-    return {
-        "changed": changed,
-        "before": before,
-        "fresh_timestamp": fresh,
-        "leader": leader,
-        "taken": taken,
-        "asked": asked,
-    }
+    known = {"before": before, "fresh_timestamp": fresh, "taken": taken}
+    return {"changed": changed, "leader": leader, "asked": True, **known}
 
 
 _FIRST_PAUSE = 0.03
@@ -161,6 +149,11 @@ def wait_until_idle(earlier: dict, seconds: float) -> None:
     time.sleep(max(0.0, seconds - passed))
 
 
+def is_idle(earlier: dict, later: dict) -> bool:
+    """Whether the timestamps of two probes follow each other under one leader, so that nobody else has taken any."""
+    return earlier["leader"] == later["leader"] and later["fresh_timestamp"] == earlier["fresh_timestamp"] + 1
+
+
 def require_idle(earlier: dict, later: dict) -> None:
     """Raise Refusal ``timelock-not-quiet`` if the leader changed or anybody took a timestamp between the two probes.
 
@@ -169,8 +162,8 @@ def require_idle(earlier: dict, later: dict) -> None:
     if earlier["leader"] != later["leader"]:
         found = f"TimeLock's leader changed from {earlier['leader']} to {later['leader']} meanwhile."
         raise Refusal("timelock-not-quiet", found, "Run the playbook again.")
-    taken = later["fresh_timestamp"] - earlier["fresh_timestamp"] - 1
-    if taken:
+    if not is_idle(earlier, later):
+        taken = later["fresh_timestamp"] - earlier["fresh_timestamp"] - 1
         found = f"No node should use the namespace now, but somebody took {taken} timestamps of it between two checks."
         raise Refusal("timelock-not-quiet", found)
 
