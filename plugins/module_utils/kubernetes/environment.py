@@ -32,7 +32,8 @@ def environment_of(workload: Workload) -> dict[str, Variable]:
         reference = entry.get("valueFrom", {})
         if source := _source(reference, "KeyRef"):
             key = (reference.get("secretKeyRef") or reference["configMapKeyRef"])["key"]
-            found.update({entry["name"]: one for name, one in _variables(workload, source).items() if name == key})
+            if variable := _variables(workload, source).get(key):
+                found[entry["name"]] = variable
         elif not reference and "$(" not in entry.get("value", ""):
             found[entry["name"]] = Variable(entry.get("value", ""), is_secret=False)
     return found

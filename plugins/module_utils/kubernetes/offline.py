@@ -48,7 +48,7 @@ def _new_hold(workload: Workload, run: Run, planned: Mapping[str, str]) -> Hold:
     if staged and staged.source != workload.files:
         raise Refusal("config-changed", f"The configuration in {key.source} has changed since the new one was staged.")
     if (vanished := _vanished(workload, planned)) and not _may_go_on(workload):
-        found = f"{_names(vanished.values())} has left the API since the plan, and nobody has seen it end."
+        found = f"The API has lost {_names(vanished.values())} since the plan, and nobody has seen the end."
         raise Refusal("proof-missing", found, FENCE_IT)
     since = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
     return Hold(since, run.epoch, str(key), workload.files.install, workload.replicas_before, workload.was_seen)
@@ -103,7 +103,7 @@ def require_ended(workload: Workload) -> None:
         found = f"The cluster has not acted on the stop of {workload.name} in {workload.settings.stop_timeout} s."
         raise Refusal("node-still-running", found, "See that kube-controller-manager runs.")
     if workload.unproved and not _may_go_on(workload):
-        found = f"{_names(workload.unproved.values())} is not seen to have ended, and may still issue timestamps."
+        found = f"Nobody has seen the end of {_names(workload.unproved.values())}, which may still issue timestamps."
         raise Refusal("proof-missing", found, f"{FENCE_IT} If it only ends slowly, raise atlasdb_stop_timeout.")
 
 
@@ -128,12 +128,12 @@ def prove(workload: Workload) -> list[dict[str, Any]]:
         raise Refusal("hold-impossible", f"Somebody has undone the hold of {workload.name}.", "Pause whoever did that.")
     require_ended(workload)
     if others := [pod.name for pod in workload.other_pods if pod.may_run and workload.shares_with(pod.spec)]:
-        found = f"{_names(others)} has the configuration of {workload.name}, is not one of its pods, and may run."
-        raise Refusal("node-still-running", found, "Delete it, without --force, and wait until it is gone.")
+        found = f"Pods that are not those of {workload.name} have its configuration, and may run: {_names(others)}."
+        raise Refusal("node-still-running", found, "Delete them, without --force, and wait until they are gone.")
     ended = "the containers of every pod were seen to have ended" if held.seen else "no pod was seen"
     if workload.unproved:
-        why = "the fence shuts it out" if workload.settings.fenced else "accepted unproven"
-        ended = f"{_names(workload.unproved.values())} was NOT seen to end: {why}"
+        why = "the fence stands in for it" if workload.settings.fenced else "accepted unproven"
+        ended = f"the end of {_names(workload.unproved.values())} was NOT seen: {why}"
     gated = f"{workload.install} is held since {held.since}, and new pods are gated"
     return [
         {"kind": "hold", "detail": gated, "is_perishable": True},

@@ -169,7 +169,7 @@ def _down(service: Service, node: Node, found: str, sound: bool, do: str) -> lis
         return []
     if not sound:
         return [Refusal(DOWN, found, _NOT_YET)]
-    old = node.mode in EMBEDDED_MODES and service.invalidated
+    old, do = node.mode in EMBEDDED_MODES and service.invalidated, _READY_IT if node.workload else do
     return [Refusal(DOWN, found, _TAKE_IT_TO_TIMELOCK if old else do)]
 
 
@@ -185,6 +185,7 @@ _HEAL_IT = (
     "Bring the node into service first, then plan again. If it does serve, correct atlasdb_health_url: it must answer"
     " 200, without a login or a redirect."
 )
+_READY_IT = "See that the workload has its replicas, and that all are ready. Then plan again."
 _WHICH_PORTS = "Set atlasdb_service_ports to the ports on which the service listens, or leave it out."
 _NOT_YET = "Do not start it yet. Fix the other refusals first: with a wrong store it could issue old timestamps again."
 _TAKE_IT_TO_TIMELOCK = (

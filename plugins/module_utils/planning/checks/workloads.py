@@ -69,10 +69,10 @@ def _lost_pods(service: Service, node: Node) -> Iterator[Refusal | str]:
     if service.request.direction == MIGRATE and (service.store.get("fence") or {}).get("new"):
         return
     if node.workload["ending"] and not service.record.unfinished:
-        found = f"{node.name}: {', '.join(node.workload['ending'])} is being deleted, and has not ended."
+        found = f"{node.name}: the deletion of {', '.join(node.workload['ending'])} has not ended."
         yield service.request.unless_accepted(Refusal("workload-rollout", found, _AWAIT_IT))
     if node.workload["lost"]:
-        found = f"{node.name}: {', '.join(node.workload['lost'])} has left the API, and no run has seen it end."
+        found = f"{node.name}: the API has lost {', '.join(node.workload['lost'])}, and no run has seen the end."
         vouch = "see that its processes are gone, and say so in timelock_accept_unproven."
         do = f"{_FENCE}. Or {vouch}" if service.request.direction == MIGRATE else f"On its machine, {vouch}"
         yield service.request.unless_accepted(Refusal("proof-missing", found, do))

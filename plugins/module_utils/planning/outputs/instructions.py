@@ -37,7 +37,10 @@ class Instruction(NamedTuple):
 def instructions(status: Mapping[str, Any], after_failure: bool) -> list[Instruction]:
     """What to type for a service with this ``status``. The first is the one to try first."""
     if status["start"]:
-        return [Instruction(f"On the host of {nodes}", command) for command, nodes in group_by_text(status["start"])]
+        return [
+            Instruction(f"To start {nodes}" if command.startswith("kubectl ") else f"On the host of {nodes}", command)
+            for command, nodes in group_by_text(status["start"])
+        ]
     purpose = "When that is fixed" if status["first"] or after_failure else "To go on"
     if status["again"] and not status["first"]:
         return [Instruction(purpose if after_failure else "Its last run has failed. To try again", status["again"])]

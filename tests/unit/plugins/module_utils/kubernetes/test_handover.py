@@ -152,7 +152,7 @@ def test_a_pod_that_vanishes_is_remembered_behind_a_fence_until_somebody_vouches
     cluster.lost = {"pod/orders-1"}
     fenced = Run(1, fenced=True)
     fenced.stage()
-    assert "pod/orders-1 was NOT seen to end" in fenced.stop()["proofs"][1]["detail"]
+    assert "the end of pod/orders-1 was NOT seen" in fenced.stop()["proofs"][1]["detail"]
     del cluster.objects["pod/orders-1"]
     assert codes([fenced.start()]) == [] and Run(2).info()["workload"]["lost"] == ["pod/orders-1"]
     assert Run(2).stop()["code"] == "proof-missing"
