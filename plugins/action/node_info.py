@@ -8,14 +8,13 @@ from __future__ import annotations
 
 from ansible.plugins.action.normal import ActionModule as RunsModule
 
-from ..plugin_utils.actions.node_action import is_workload, result_of
-from ..plugin_utils.actions.reconnecting import Reconnecting
+from ..plugin_utils.actions.node_action import CallsNode, is_workload
 
 
-class ActionModule(Reconnecting, RunsModule):
+class ActionModule(CallsNode, RunsModule):
     """See the module's documentation."""
 
     def run(self, tmp: str | None = None, task_vars: dict | None = None) -> dict:
         if is_workload(self._task.args):
-            return result_of(self, "node_info", self._task.args, task_vars or {})
+            return self.result_of("node_info", self._task.args, task_vars or {})
         return super().run(tmp, task_vars)

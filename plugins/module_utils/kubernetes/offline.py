@@ -70,10 +70,6 @@ atlasdb-timelock-held: {workload.notes_name}
 """.encode()
 
 
-def held_by(run: Run) -> str:
-    return f"run {run.run_id}, epoch {run.epoch}"
-
-
 def stop(workload: Workload, run: Run, planned: Mapping[str, str]) -> None:
     """Hold the workload, gate it, and wait until its pods have ended. What undoes any of that is undone in turn.
 
@@ -82,7 +78,7 @@ def stop(workload: Workload, run: Run, planned: Mapping[str, str]) -> None:
     deadline = time.monotonic() + workload.settings.stop_timeout
     while True:
         hold(workload, run, planned)
-        was_scaled = workload.scale(0, gated=True, held_by=held_by(run))
+        was_scaled = workload.scale(0, held_by=f"run {run.run_id}, epoch {run.epoch}")
         if not was_scaled:
             given_up = workload.notes.given_up if _may_go_on(workload) else ()
             is_down = all(pod.uid in given_up and pod.is_deleted for pod in workload.live_pods)
@@ -145,7 +141,7 @@ def try_hold(workload: Workload, run: Run) -> None:
     """Start one pod without the gate, see that it does not come up, and stop it. Only while the store is active."""
     require_held(workload)
     deadline = time.monotonic() + workload.settings.start_timeout
-    workload.scale(1, gated=False, held_by=held_by(run))
+    workload.scale(1, held_by=None)
     sign = f"its container has not ended in {workload.settings.start_timeout} s"
     while sign and time.monotonic() < deadline:
         workload.read_later()

@@ -27,7 +27,7 @@ def release(workload: Workload, at_least: int) -> bool:
     switch = workload.notes.switch
     had = switch.replicas if switch and not (switch.served and workload.replicas) else workload.replicas
     workload.remove_finalizers()
-    return workload.scale(max(had, at_least), gated=False, held_by=None)
+    return workload.scale(max(had, at_least), held_by=None)
 
 
 def await_service(workload: Workload, run: Run) -> dict[str, Any]:

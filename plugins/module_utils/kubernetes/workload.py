@@ -232,8 +232,12 @@ class Workload:
             self.objects[key.source] = self.kubectl.patch(source, key.patch(source, content))
             self.changed = True
 
-    def scale(self, replicas: int, gated: bool, held_by: str | None) -> bool:
-        """Set replicas, gate and annotation in one write. Return whether that was needed."""
+    def scale(self, replicas: int, held_by: str | None) -> bool:
+        """Set replicas, gate and annotation in one write. Return whether that was needed.
+
+        The annotation is there only with the gate, since a Deployment copies it to its current ReplicaSet for good.
+        """
+        gated = held_by is not None
         now = self.replicas, self.is_gated, self.found["metadata"].get("annotations", {}).get(HELD_BY)
         if now == (replicas, gated, held_by):
             return False

@@ -19,7 +19,19 @@ require_supported_core()
 COLLECTION = "atlasdb.timelock"
 
 
-class NodeAction(Reconnecting):
+class CallsNode(Reconnecting):
+    """Base of the actions that have a module's work done for a node."""
+
+    def result_of(self, module: str, arguments: dict, task_vars: dict) -> dict:
+        """The result of the collection's ``module`` on the host. For a workload the controller does that work."""
+        if module in NODE_MODULES and is_workload(arguments):
+            from ...module_utils.operations.on_kubernetes import on_kubernetes  # no host pays for this
+
+            return on_kubernetes(module, arguments, self._task.check_mode)
+        return self._execute_module(**call_of(module, arguments), task_vars=task_vars)
+
+
+class NodeAction(CallsNode):
     """Base of the actions that work on a node. It validates arguments, and turns refusals into failed results."""
 
     argument_spec: dict = {}
@@ -43,22 +55,13 @@ class NodeAction(Reconnecting):
     def on_node(self, module: str, arguments: dict, task_vars: dict) -> dict:
         """The result of the collection's ``module`` on the node; arguments that are None are left out."""
         given = {key: value for key, value in arguments.items() if value is not None}
-        return result_of(self, module, given, task_vars)
+        return self.result_of(module, given, task_vars)
 
 
 def is_workload(arguments: Mapping) -> bool:
     """Whether the ``arguments`` of a node's module are for a workload of Kubernetes."""
     service = arguments.get("service")
     return isinstance(service, Mapping) and service.get("manager") == "kubernetes"
-
-
-def result_of(action: Reconnecting, module: str, arguments: dict, task_vars: dict) -> dict:
-    """The result of the collection's ``module`` on the host. For a workload the controller does that work."""
-    if module in NODE_MODULES and is_workload(arguments):
-        from ...module_utils.operations.on_kubernetes import on_kubernetes  # no host pays for this
-
-        return on_kubernetes(module, arguments, action._task.check_mode)
-    return action._execute_module(**call_of(module, arguments), task_vars=task_vars)
 
 
 def call_of(module: str, arguments: dict) -> dict:

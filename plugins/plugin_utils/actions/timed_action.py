@@ -7,11 +7,10 @@
 from __future__ import annotations
 
 from ...module_utils.proofs import later_stamp, stamp_now
-from .node_action import result_of
-from .reconnecting import Reconnecting
+from .node_action import CallsNode
 
 
-class TimedAction(Reconnecting):
+class TimedAction(CallsNode):
     """Runs the module of the same name, and computes a lower bound for the time of its look.
 
     The bound is the start of the call plus the module's run time until the look, by its own clock. The result's return
@@ -28,7 +27,7 @@ class TimedAction(Reconnecting):
     def run(self, tmp=None, task_vars=None):
         result = super().run(tmp, task_vars)
         began = stamp_now()
-        result.update(result_of(self, self.module, self._task.args, task_vars))
+        result.update(self.result_of(self.module, self._task.args, task_vars))
         taken = later_stamp(began, float(result.pop(self.elapsed, 0.0) or 0.0))
         return {**result, **self.stamped(result, taken, task_vars)}
 

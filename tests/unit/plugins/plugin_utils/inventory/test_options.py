@@ -120,11 +120,12 @@ def test_text_that_says_it_is_as_good(name, value):
     refuse_options({name: value}, value_of)
 
 
-@pytest.mark.parametrize(("name", "elements"), [
-    (name, option["elements"]) for name, option in documented() if option["type"] == "list"
+@pytest.mark.parametrize(("name", "elements", "text"), [
+    (name, option["elements"], option.get("choices", ["::1"])[0])
+    for name, option in documented() if option["type"] == "list"
 ])  # fmt: skip
-def test_one_value_is_as_good_as_a_list_of_one(name, elements):
-    refuse_options({name: {"int": 8080, "dict": {"user": "metrics", "application": ""}}.get(elements, "::1")}, value_of)
+def test_one_value_is_as_good_as_a_list_of_one(name, elements, text):
+    refuse_options({name: {"int": 8080, "dict": {"user": "metrics", "application": ""}}.get(elements, text)}, value_of)
 
 
 @pytest.mark.parametrize(
