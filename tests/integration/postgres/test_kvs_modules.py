@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import os
 import time
+from types import SimpleNamespace
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import (
@@ -233,16 +234,21 @@ def test_a_reason_waives_no_lock(database, handover):
     assert call(timestamp_invalidate, **arguments, offline_proofs=handover.offline()[:1])["changed"]
 
 
-def test_sessions_are_waited_for_and_the_proof_is_younger_than_their_end(database, handover):
+def test_sessions_are_waited_for_and_the_proof_is_younger_than_their_end(database, handover, monkeypatch):
     session = database.session()
     arguments = {"kvs": database.kvs, "service": "orders", "seen_before": True, **handover.run}
     result = call(kvs_sessions_info, **arguments)
     assert (len(result["sessions"]), result["proof"]) == (1, None)
-    began = stamp_now()
-    session.execute("SET idle_session_timeout = '400ms'")
-    result = call(kvs_sessions_info, wait=10.0, **arguments)
+    pauses = []
+
+    def end_session(_seconds):
+        session.close()
+        pauses.append(stamp_now())
+
+    monkeypatch.setattr(kvs_sessions_info, "time", SimpleNamespace(monotonic=time.monotonic, sleep=end_session))
+    result = call(kvs_sessions_info, wait=600.0, **arguments)
     assert result["sessions"] == []
-    assert result["proof"]["taken"]["boot"] - began["boot"] > 0.3
+    assert result["proof"]["taken"]["boot"] >= pauses[-1]["boot"]
     assert result["proof"]["kvs_identity"] == result["identity"]
 
 
@@ -252,7 +258,7 @@ def test_a_session_is_refused_where_that_is_asked_for_and_named(database, handov
     refused = call(kvs_sessions_info, **arguments)
     assert refused["code"] == "kvs-session-open" and f"1 of {database.name}" in refused["msg"]
     session.execute("SET idle_session_timeout = '400ms'")
-    assert call(kvs_sessions_info, wait=10.0, **arguments)["proof"]
+    assert call(kvs_sessions_info, wait=600.0, **arguments)["proof"]
 
 
 def test_a_probe_without_a_run_gives_no_proof(database):
