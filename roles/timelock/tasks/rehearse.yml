@@ -46,4 +46,5 @@
 
 - name: See that the first wave stays up
   ansible.builtin.include_tasks: steps/first_wave.yml
+  run_once: "{{ timelock_is_alone and not timelock_opens_second_wave }}"
   when: timelock_opens_second_wave

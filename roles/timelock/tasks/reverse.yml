@@ -63,6 +63,7 @@
 
 - name: See that the first wave stays up
   ansible.builtin.include_tasks: steps/first_wave.yml
+  run_once: "{{ timelock_is_alone and not timelock_opens_second_wave }}"
   when: timelock_opens_second_wave
 
 # Earlier releases offered this entry point for any procedure. It comes last, since skipped steps overwrite results.

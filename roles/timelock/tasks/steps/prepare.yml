@@ -22,36 +22,9 @@
       run_once: "{{ timelock_is_alone and not (timelock_settings.view.kind == 'hosts') }}"
       when: timelock_settings.view.kind == 'hosts'
 
-    - name: Plan the service again
-      ansible.builtin.import_tasks: plan/services.yml
-      when: timelock_is_coordinator
-      vars:
-        timelock_plan_looks: "{{ timelock_results.host_looks }}"
-        timelock_plan_known_clients: "{{ timelock_settings.other_clients }}"
-        timelock_plan_hosts: "{{ timelock_settings.nodes }}"
-        timelock_plan_playing: "{{ timelock_settings.nodes }}"
-        timelock_plan_patience: "{{ timelock_store_timeout }}"
-        # TimeLock is asked for a fresh timestamp below, under the lock.
-        timelock_plan_asks: false
-        # The new plan must match the one that the engineer has read.
-        timelock_plan_kept: >-
-          {{ none if timelock_has_turned | default(false)
-             else {'servers': timelock_first_plan.servers, 'services': {atlasdb_service_name: timelock_planned}} }}
-
-    - name: Take the service's lock
-      atlasdb.timelock.handover_step:
-        step: lock
-      delegate_to: "{{ timelock_delegate }}"
-      become: false
-      register: timelock_lock
-      when: timelock_is_coordinator
-
-    - name: Write down what is about to happen, before TimeLock hears of the namespace
-      atlasdb.timelock.handover_step:
-        step: prepare
-      delegate_to: "{{ timelock_delegate }}"
-      become: false
-      register: timelock_intent
+    - name: Plan the service again, take its lock, and write down what is about to happen
+      ansible.builtin.include_tasks: steps/take_lock.yml
+      run_once: "{{ timelock_is_for_one }}"
       when: timelock_is_coordinator
 
     # There is none if the coordinator has failed: the other nodes get here before its failure is noted.

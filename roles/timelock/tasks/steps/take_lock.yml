@@ -1,0 +1,33 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# The coordinator's part of the preparation.
+- name: Plan the service again
+  ansible.builtin.import_tasks: plan/services.yml
+  vars:
+    timelock_plan_looks: "{{ timelock_results.host_looks }}"
+    timelock_plan_known_clients: "{{ timelock_settings.other_clients }}"
+    timelock_plan_hosts: "{{ timelock_settings.nodes }}"
+    timelock_plan_playing: "{{ timelock_settings.nodes }}"
+    timelock_plan_patience: "{{ timelock_store_timeout }}"
+    # TimeLock is asked for a fresh timestamp below, under the lock.
+    timelock_plan_asks: false
+    # The new plan must match the one that the engineer has read.
+    timelock_plan_kept: >-
+      {{ none if timelock_has_turned | default(false)
+         else {'servers': timelock_first_plan.servers, 'services': {atlasdb_service_name: timelock_planned}} }}
+
+- name: Take the service's lock
+  atlasdb.timelock.handover_step:
+    step: lock
+  delegate_to: "{{ timelock_delegate }}"
+  become: false
+  register: timelock_lock
+
+- name: Write down what is about to happen, before TimeLock hears of the namespace
+  atlasdb.timelock.handover_step:
+    step: prepare
+  delegate_to: "{{ timelock_delegate }}"
+  become: false
+  register: timelock_intent
