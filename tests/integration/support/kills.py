@@ -148,7 +148,10 @@ ON_THE_CONTROLLER = ("handover_report", "service_play")
 def says_that_it_changes_nothing(module: str) -> bool:
     """Whether the documentation of a module of the collection says so."""
     found = importlib.import_module(f"ansible_collections.atlasdb.timelock.plugins.modules.{module}")
-    mode = yaml.safe_load(found.DOCUMENTATION)["attributes"]["diff_mode"]
+    documentation = yaml.safe_load(found.DOCUMENTATION)
+    if f"{COLLECTION}attributes.read_only" in documentation.get("extends_documentation_fragment", ()):
+        return True
+    mode = documentation["attributes"]["diff_mode"]
     return mode["support"] == "none" and mode["description"].startswith(("Nothing is changed", "Nothing changes"))
 
 
