@@ -20,7 +20,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import NamedTuple
 
-from bench.table import SHORT, Budget, budgets, machine, percentile, write_section
+from bench.back import SHORT
+from bench.table import Budget, budgets, machine, percentile, write_section
 from lab.hosts.image import NotAvailable
 from lab.kubernetes import programs
 from lab.kubernetes.cluster import Cluster, cluster_for_a_while, until
@@ -47,7 +48,8 @@ pod asks {rate} times a second. In seconds:
 
 {budgets}
 
-- Machine: {machine}, Kubernetes {version}. It is the controller and the cluster's one node.
+- Machine: {machine}.
+- Kubernetes {version}, whose one node is that machine, and the controller too.
 - Load of the machine: {load}.
 """
 
