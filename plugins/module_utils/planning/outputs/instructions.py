@@ -34,11 +34,15 @@ class Instruction(NamedTuple):
     do: str
 
 
+def _is_kubectl(command: str | None) -> bool:
+    return (command or "").startswith("kubectl ")
+
+
 def instructions(status: Mapping[str, Any], after_failure: bool) -> list[Instruction]:
     """What to type for a service with this ``status``. The first is the one to try first."""
     if status["start"]:
         return [
-            Instruction(f"To start {nodes}" if command.startswith("kubectl ") else f"On the host of {nodes}", command)
+            Instruction(f"To start {nodes}" if _is_kubectl(command) else f"On the host of {nodes}", command)
             for command, nodes in group_by_text(status["start"])
         ]
     purpose = "When that is fixed" if status["first"] or after_failure else "To go on"
