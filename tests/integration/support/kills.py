@@ -151,8 +151,8 @@ def says_that_it_changes_nothing(module: str) -> bool:
     documentation = yaml.safe_load(found.DOCUMENTATION)
     if f"{COLLECTION}attributes.read_only" in documentation.get("extends_documentation_fragment", ()):
         return True
-    mode = documentation["attributes"]["diff_mode"]
-    return mode["support"] == "none" and mode["description"].startswith(("Nothing is changed", "Nothing changes"))
+    mode = documentation.get("attributes", {}).get("diff_mode", {})
+    return mode.get("support") == "none" and mode["description"].startswith(("Nothing is changed", "Nothing changes"))
 
 
 def unlisted_effects() -> list[str]:
