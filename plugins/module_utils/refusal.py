@@ -47,7 +47,9 @@ CODES = {
         " it from the single hosts.",
     ),
     "inventory-vars-invalid": Code(
-        "plan", "Correct that variable in the inventory, or after -e. The README of the role says what it may be."
+        "plan",
+        "Correct that variable in the inventory, or after -e. The command ansible-doc -t role"
+        " atlasdb.timelock.atlasdb atlasdb.timelock.timelock says what each may be.",
     ),
     "controller-requirements": Code("plan", "Install the collection's requirements.txt where its modules run."),
     "inventory-vars-internal": Code(

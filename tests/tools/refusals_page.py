@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Writes what to do about each code into docs/refusals.md, as refusal.py says it: the line `Do:` of each section.
+"""Writes docs/refusals.md: the advice of each code from refusal.py, and its meaning from refusals_page.yml.
 
 usage: python tests/tools/refusals_page.py
 """
@@ -13,32 +13,64 @@ import sys
 from collections.abc import Mapping
 from pathlib import Path
 
+import yaml
+
 ROOT = Path(__file__).parents[2]
 PAGE = ROOT / "docs/refusals.md"
 RUNBOOK = ROOT / "docs/runbook.md"
-HEAD = re.compile(r"^### `([a-z-]+)`\n(?:\*\*Do:\*\* .*\n\n)?", re.MULTILINE)
-NAMES = re.compile(r"--limit\b|\b[a-z]+_[a-z_]+(?:\.yml)?|\b[a-z]+\.(?:yml|txt)\b")
+MEANINGS = Path(__file__).with_suffix(".yml")
+NAMES = re.compile(
+    r"ansible-doc -t role(?: atlasdb[a-z.]+)+|ss -t[a-z]+|--limit\b|\b[a-z]+_[a-z_]+(?:\.yml)?|\b[a-z]+\.(?:yml|txt)\b"
+)
 IN_RUNBOOK = re.compile(r"'([^']+)' in the runbook")
+OTHER_PAGE = re.compile(r"docs/([a-z-]+\.md)")
+TABLE_HEAD = "| code | what it means | what to do |\n|---|---|---|"
+OPENING = """\
+<!-- tests/tools/refusals_page.py writes this page. Edit refusal.py or refusals_page.yml, and run it. -->
+# Refusals
+
+When the collection will not go on, it says so in one line:
+
+    CODE: what was found, with its values. What to do next.
+
+Search this page for the code. The message's own advice may be more precise than the one here. Modules return the three
+parts as `code`, `found` and `do`. The codes do not change between versions.
+
+Most codes come from the *plan*, before anything is changed. The others say when they come: in the step *prepare*, when
+still no node is stopped; in the *window*, when nodes are stopped ([the runbook](runbook.md) has what follows); or in
+*status*."""
 
 
-def written(page: str, remedies: Mapping[str, str], runbook: str) -> str:
-    """The page with these remedies, by code. Raises ValueError where one names a section that the runbook lacks."""
-    headings = re.findall(r"^#+ (.*)$", runbook, re.MULTILINE)
-
-    def line(head: re.Match) -> str:
-        return f"### `{head[1]}`\n**Do:** {_marked(remedies[head[1]], headings)}\n\n"
-
-    return HEAD.sub(line, page)
+def meanings() -> dict[str, dict[str, str]]:
+    """What each code means, by topic and code, in the order of the page."""
+    topics: dict[str, dict[str, str]] = yaml.safe_load(MEANINGS.read_text(encoding="utf-8"))
+    return topics
 
 
-def _marked(remedy: str, headings: list[str]) -> str:
+def written(advice: Mapping[str, str]) -> str:
+    """The page with this advice, by code. Raises ValueError where it names a section that the runbook lacks."""
+    blocks = [OPENING]
+    for topic, codes in meanings().items():
+        rows, sections = [], []
+        for code, meaning in codes.items():
+            do = _marked(advice[code])
+            if "\n\n" in meaning:
+                sections.append(f"### `{code}`\n{meaning}\n**Do:** {do}")
+            else:
+                rows.append(f'| <a id="{code}"></a>`{code}` | {" ".join(meaning.split())} | {do} |')
+        blocks += [f"## {topic}", "\n".join([TABLE_HEAD, *rows]), *sections]
+    return "\n\n".join(blocks) + "\n"
+
+
+def _marked(advice: str) -> str:
     """Markdown of what is plain text on a terminal."""
-    text = NAMES.sub(lambda name: f"`{name[0]}`", remedy)
-    return IN_RUNBOOK.sub(lambda section: f"[{section[1]}](runbook.md#{_anchor(section[1], headings)})", text)
+    text = OTHER_PAGE.sub(r"[\1](\1)", NAMES.sub(r"`\g<0>`", advice))
+    return IN_RUNBOOK.sub(lambda section: f"[{section[1]}](runbook.md#{anchor(section[1])})", text)
 
 
-def _anchor(named: str, headings: list[str]) -> str:
-    """The link goes to the first heading that begins with the name."""
+def anchor(named: str) -> str:
+    """Of the runbook's first heading that begins with the name. Raises ValueError if there is none."""
+    headings = re.findall(r"^#+ (.*)$", RUNBOOK.read_text(encoding="utf-8"), re.MULTILINE)
     found = [heading for heading in headings if heading.startswith(named)]
     if not found:
         raise ValueError(f"The runbook has no section '{named}'.")
@@ -49,6 +81,4 @@ if __name__ == "__main__":
     sys.path.insert(0, str(ROOT / "plugins"))
     from module_utils.refusal import CODES
 
-    found = PAGE.read_text(encoding="utf-8")
-    remedies = {code: said.do for code, said in CODES.items()}
-    PAGE.write_text(written(found, remedies, RUNBOOK.read_text(encoding="utf-8")), encoding="utf-8")
+    PAGE.write_text(written({code: said.do for code, said in CODES.items()}), encoding="utf-8")

@@ -232,5 +232,5 @@ def test_the_documentation_of_each_refusal_names_the_pair_that_gets_it():
     words = {drawn.RENAME: "rename_namespace.yml", CASSANDRA: "Cassandra"}
     page = (playbooks.ROOT / "docs/refusals.md").read_text()
     for pair, code in drawn.REFUSED.items():
-        section = page.partition(f"### `{code}`")[2].partition("\n#")[0]
-        assert all(words[value] in section for _option, value in pair), section
+        (row,) = [line for line in page.splitlines() if line.startswith(f'| <a id="{code}">')]
+        assert all(words[value] in row for _option, value in pair), row

@@ -29,7 +29,7 @@ def raised():
 
 def explained():
     page = (ROOT / "docs/refusals.md").read_text(encoding="utf-8")
-    return re.findall(r"^### `([a-z-]+)`$", page, re.MULTILINE)
+    return re.findall(r'^(?:### `|\| <a id=")([a-z-]+)', page, re.MULTILINE)
 
 
 def test_every_code_that_can_be_seen_is_explained():
@@ -44,10 +44,21 @@ def test_no_code_is_explained_twice():
     assert len(explained()) == len(set(explained()))
 
 
-def test_the_page_says_what_to_do_as_the_code_does():
-    page, runbook = (path.read_text(encoding="utf-8") for path in (refusals_page.PAGE, refusals_page.RUNBOOK))
-    remedies = {code: said.do for code, said in CODES.items()}
-    assert refusals_page.written(page, remedies, runbook) == page, "python tests/tools/refusals_page.py writes it anew"
+def test_the_page_is_what_its_sources_give():
+    written = refusals_page.written({code: said.do for code, said in CODES.items()})
+    assert written == refusals_page.PAGE.read_text(encoding="utf-8"), "python tests/tools/refusals_page.py writes it"
+
+
+def test_every_section_that_a_message_names_is_in_the_runbook():
+    texts = [
+        node.value
+        for path in (ROOT / "plugins").rglob("*.py")
+        for node in ast.walk(ast.parse(path.read_text(encoding="utf-8")))
+        if isinstance(node, ast.Constant) and isinstance(node.value, str)
+    ]
+    named = {section for text in texts for section in refusals_page.IN_RUNBOOK.findall(text)}
+    assert "Nodes stay held" in named
+    assert all(map(refusals_page.anchor, named))
 
 
 def test_links_from_the_page_lead_to_headings_of_the_runbook():
