@@ -23,7 +23,6 @@ EXAMPLES = dict(re.findall(r"^## ([^\n]+)\n(?:(?!^## ).)*?^```yaml\n(.*?)^```", 
 (OF_README,) = re.findall(
     r"^```yaml\n(.*?)^```", (ROOT / "README.md").read_text(encoding="utf-8"), re.MULTILINE | re.DOTALL
 )
-FIRST = ["README", "High availability"]
 ALLOWED_GROUPS = {"all", "ungrouped", "atlasdb_services", "cassandra_nodes", "postgres_poolers", "timelock_servers"}
 SECRETS = {f"vault_{name}_password": "secret" for name in ("orders", "orders_2", "dba", "key_store")}
 
@@ -44,9 +43,8 @@ RUN = options("timelock")
 
 @pytest.fixture(params=["README", *sorted(EXAMPLES)])
 def inventory(request, tmp_path):
-    """A listing that is no whole inventory adds to that of the README."""
-    listing = EXAMPLES.get(request.param, OF_README)
-    texts = [listing] if "atlasdb_config_path" in listing else [OF_README, listing]
+    """Each listing adds to that of the README."""
+    texts = [OF_README, EXAMPLES[request.param]] if request.param in EXAMPLES else [OF_README]
     loader = DataLoader()
     made = InventoryManager(loader=loader, parse=False)
     for number, text in enumerate(texts):
@@ -67,8 +65,8 @@ def variables(inventory, host):
 def test_there_is_an_example_for_each_case():
     assert list(EXAMPLES) == [
         "High availability", "Service managers", "Two services on one machine", "PostgreSQL",
-        "PostgreSQL with a fence", "PostgreSQL behind a pooler", "Cassandra", "Configuration from a template", "TLS",
-        "Stores and TimeLock behind another host", "Hundreds of services",
+        "PostgreSQL with a fence", "PostgreSQL behind a pooler", "Cassandra", "Hooks", "Configuration from a template",
+        "TLS", "Stores and TimeLock behind another host", "Hundreds of services",
     ]  # fmt: skip
 
 
@@ -80,8 +78,8 @@ def test_every_node_has_variables_that_the_roles_know_and_take(inventory):
         assert result.error_messages == []
 
 
-@pytest.mark.parametrize("inventory", FIRST, indirect=True)
-def test_the_first_examples_say_who_becomes_root_on_the_nodes_and_on_no_other_host(inventory):
+@pytest.mark.parametrize("inventory", ["README"], indirect=True)
+def test_the_first_example_says_who_becomes_root_on_the_nodes_and_on_no_other_host(inventory):
     made, manager, _loader = inventory
     nodes = made.get_hosts("atlasdb_services")
     for host in [*made.get_hosts(), made.get_host("localhost")]:
@@ -89,11 +87,23 @@ def test_the_first_examples_say_who_becomes_root_on_the_nodes_and_on_no_other_ho
         assert ("ansible_user" in found, found.get("ansible_become", False)) == (host in nodes, host in nodes)
 
 
-def test_there_is_a_service_for_each_manager_with_all_that_it_needs():
-    services = yaml.safe_load(EXAMPLES["Service managers"])["all"]["children"]["atlasdb_services"]["children"]
-    managers = {service["vars"]["atlasdb_service_manager"]: service["vars"] for service in services.values()}
-    assert sorted(managers) == sorted(NODE["atlasdb_service_manager"]["choices"])
-    assert {"atlasdb_start_command", "atlasdb_stop_command", "atlasdb_pid_file"} <= managers["command"].keys()
+def first_column(heading):
+    """The names in the first column of the first table under a heading."""
+    rows = re.search(rf"^## {heading}\n.*?^\|-[^\n]*\n(.*?)\n\n", PAGE, re.MULTILINE | re.DOTALL)[1]
+    return [name for row in rows.splitlines() for name in re.findall(r"`(\w+)`", row.split("|")[1])]
+
+
+def test_the_first_table_has_every_required_variable_and_none_that_the_roles_lack():
+    named = {name for name in first_column("What an inventory says") if not name.startswith("ansible_")}
+    known = {**NODE, **RUN}
+    assert {name for name, spec in known.items() if spec.get("required")} <= named <= known.keys()
+    assert "timelock_server_urls" in named
+
+
+def test_each_manager_is_explained_and_the_example_has_all_that_commands_need():
+    assert sorted(first_column("Service managers")) == sorted(NODE["atlasdb_service_manager"]["choices"])
+    example = yaml.safe_load(EXAMPLES["Service managers"])["orders"]["vars"]
+    assert {"atlasdb_start_command", "atlasdb_stop_command", "atlasdb_pid_file"} <= example.keys()
 
 
 def test_every_example_names_timelock(inventory):
