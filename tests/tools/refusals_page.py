@@ -26,8 +26,8 @@ IN_RUNBOOK = re.compile(r"'([^']+)' in the runbook")
 OTHER_PAGE = re.compile(r"docs/([a-z-]+\.md)")
 TABLE_HEAD = "| code | what it means | what to do |\n|---|---|---|"
 OPENING = """\
-<!-- tests/tools/refusals_page.py writes this page. Edit refusal.py or refusals_page.yml, and run it. -->
 # Refusals
+<!-- tests/tools/refusals_page.py writes this page. Edit refusal.py or refusals_page.yml, and run it. -->
 
 When the collection will not go on, it says so in one line:
 

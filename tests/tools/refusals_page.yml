@@ -48,7 +48,7 @@ The inventory and the controller:
     - A playbook that changes services was called with `--tags plan`. Tags select nothing: every task always runs.
     - A [hook](inventory.md#hooks) cannot be loaded, or has a task that will fail.
   inventory-changed: |
-    *Plan, while a run is unfinished.* The service's group has other members than when that run began. A node that was
+    A run is unfinished, and the service's group has other members than when it began. A node that was
     taken out could be running, and nobody would see it.
   inventory-namespace-shared: |
     Two services have the same namespace or the same timestamp table. What is done to one would be done to both.
@@ -61,7 +61,7 @@ The inventory and the controller:
     controller, or the host that `timelock_delegate` names. TimeLock needs `requests`; the nodes need no package.
     `awx_workflow.yml` needs the collection `awx.awx`.
   reason-missing: |
-    *Any.* `timelock_accept_unproven` or `timelock_accept_identity` says yes or no where a reason is wanted.
+    `timelock_accept_unproven` or `timelock_accept_identity` says yes or no where a reason is wanted.
 
 The nodes' configuration:
   config-missing: |
@@ -418,6 +418,7 @@ The nodes and their proofs:
     - a systemd unit that is masked (`systemctl unmask`), or made by `systemd-run`: give the service a unit of its own;
     - on Cassandra, hosts in `cassandra_nodes` that do not show the node's connections, since something translates
       addresses;
+    - on Kubernetes, a pod of which the store shows no session, as behind a pooler: put up a fence;
     - a store to which the running service writes nothing. A client writes a timestamp there each minute (since
       0.158.6). If the last one is older, the configuration or `atlasdb_kvs_overrides` leads to a copy, or to a table
       that was left.
@@ -429,6 +430,7 @@ The nodes and their proofs:
 
     - *A node does not run*, and no run has seen it before, as after a migration by hand. No probe can prove it gone.
       Look on every host, and say so in `timelock_accept_unproven`.
+    - *A pod was [not seen to end](kubernetes.md#if-something-interferes)*, in this run or an earlier one.
     - *Nobody has looked at a host of Cassandra.* Add it to `cassandra_nodes`, or make it reachable.
     - *A host of a pooler* cannot be reached, or its login is not root. Fix that, or put up a fence.
     - *A node's address is also that of another service's node, or stands in `timelock_kvs_known_clients`.* Its
@@ -507,4 +509,4 @@ The run and its lock:
     Or a command of another run still works on the node. With `timelock_release_lock`: the lock is not the named run's,
     or that run is alive.
   operator-lock-lost: |
-    *Any.* Another run has taken over the lock of this service. This one does nothing more.
+    *At any time.* Another run has taken over the lock of this service. This one does nothing more.
