@@ -32,7 +32,7 @@ def check_workloads(service: Service, course: Course) -> list[Refusal | str]:
 def _procedure(service: Service, node: Node) -> Iterator[Refusal]:
     request = service.request
     missing = (
-        (node.config["shared"]["store"] != "relational", "A service on Cassandra", "Move it by hand: see the runbook."),
+        (node.config["shared"]["store"] != "relational", "A service on Cassandra", "Take it out of the inventory."),
         (request.rehearsal == ROLLING, "A rolling rehearsal", "Rehearse it without timelock_rehearse_rolling."),
         (request.direction == NEW_LIST, "A new server list", "Change the list in its chart, and deploy that."),
         (request.direction == RENAME, "A rename", "Leave the service in its namespace."),
