@@ -100,10 +100,12 @@ def _missing_rights(workload: Workload) -> Iterator[Refusal]:
     wanted += [("delete", revisions_of(workload), "")]
     groups, namespace = {**_NEIGHBOURS, revisions_of(workload): "apps"}, workload.found["metadata"]["namespace"]
     requests = [
-        {"namespace": namespace, "verb": verb, "group": groups.get(resource, ""), "name": name}
-        | dict(zip(("resource", "subresource"), resource.split("/")))
+        dict(
+            zip(("resource", "subresource"), resource.split("/")),
+            namespace=namespace, verb=verb, group=groups.get(resource, ""), name=name,
+        )
         for verb, resource, name in wanted
-    ]
+    ]  # fmt: skip
     missing = [" ".join(right).strip() for right, may in zip(wanted, workload.kubectl.may(requests)) if not may]
     if missing:
         yield Refusal("workload-denied", f"In the namespace {namespace}, the login may not: {'; '.join(missing)}.")

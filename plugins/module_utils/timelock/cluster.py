@@ -162,8 +162,8 @@ def require_idle(earlier: dict, later: dict) -> None:
     if earlier["leader"] != later["leader"]:
         found = f"TimeLock's leader changed from {earlier['leader']} to {later['leader']} meanwhile."
         raise Refusal("timelock-not-quiet", found, "Run the playbook again.")
-    if not is_idle(earlier, later):
-        taken = later["fresh_timestamp"] - earlier["fresh_timestamp"] - 1
+    taken = later["fresh_timestamp"] - earlier["fresh_timestamp"] - 1
+    if taken:
         found = f"No node should use the namespace now, but somebody took {taken} timestamps of it between two checks."
         raise Refusal("timelock-not-quiet", found)
 

@@ -191,6 +191,10 @@ GUARDS = {
     "a_way_back_begins_only_when_nobody_uses_timelock": Guard(
         "timelock/cluster.py", "if taken:", f"{UNITS}/timelock/test_timelock_info.py", "if False:"
     ),
+    "an_idle_period_goes_on_only_if_nobody_has_taken_a_timestamp": Guard(
+        "procedures/leave_namespace.py", "is_idle(earlier.left, answer)",
+        f"{STEPS}::test_the_idle_period_passes_during_a_failed_start_unless_somebody_takes_a_timestamp", "True",
+    ),
     # Whose process it is
     "a_signal_goes_only_to_a_proved_process": Guard(
         "node/offline.py", "node.probe.proved(node.probe.look(seen), planned)", OWNERSHIP,
