@@ -34,7 +34,8 @@ def story(tmp_path_factory):
         told.modes_before = fleet.modes()
         told.runs["plan"] = fleet.play("plan.yml")
         told.files_after_plan = _files(fleet)
-        told.runs["migrate"] = fleet.play("migrate.yml")
+        # So the nodes stop and start in the background, behind ssh and sudo.
+        told.runs["migrate"] = fleet.play("migrate.yml", "--forks", "1")
         told.runs["again"] = fleet.play("migrate.yml")
         yield told
 
