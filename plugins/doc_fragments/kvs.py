@@ -139,7 +139,8 @@ _OF_EACH_STORE = indent(_KVS + _IGNORE_SESSIONS, "    ").replace("O(kvs.", "O(st
 class ModuleDocFragment:
     """Used as C(extends_documentation_fragment: atlasdb.timelock.kvs), or with the name of a part."""
 
-    DOCUMENTATION = rf"""
+    # ansible-test takes each plain assignment here for a literal.
+    DOCUMENTATION: str = rf"""
 options:
 {_KVS}
 requirements:
@@ -156,9 +157,9 @@ notes:
   - A missing privilege is reported with the C(GRANT) statement that gives it.
 """
 
-    IGNORE_SESSIONS = f"options:{_IGNORE_SESSIONS}"
+    IGNORE_SESSIONS: str = f"options:{_IGNORE_SESSIONS}"
 
-    STORES = rf"""
+    STORES: str = rf"""
 options:
   stores:
     description:

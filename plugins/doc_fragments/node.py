@@ -23,7 +23,8 @@ options:
     required: true
 """
 
-    _SERVICE = r"""
+    # ansible-test takes each plain assignment here for a whole document.
+    _SERVICE: str = r"""
   service:
     description: How the service is started, stopped and monitored on the node.
     type: dict
@@ -117,7 +118,7 @@ options:
     required: true
 """
 
-    _LOCK_TIMEOUT = r"""
+    _LOCK_TIMEOUT: str = r"""
   lock_timeout:
     description: Seconds to wait for another module that works on the same node. After that, this module refuses with
       C(operator-locked).
@@ -138,5 +139,5 @@ options:
     version_added: 0.4.0
 """
 
-    DOCUMENTATION = NAMES + _SERVICE
-    EFFECTS = RUN + _LOCK_TIMEOUT
+    DOCUMENTATION: str = NAMES + _SERVICE
+    EFFECTS: str = RUN + _LOCK_TIMEOUT
