@@ -7,10 +7,12 @@
 from __future__ import annotations
 
 import contextlib
+import time
 from types import SimpleNamespace
 
 import psycopg
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.pgbouncer import read_console
 
 from lab import poolers
 from support.fleet import fleet, lab
@@ -72,3 +74,20 @@ def test_without_them_the_service_is_migrated_and_plan_and_report_say_what_was_n
     for text in (" ".join(story.migrated.said()), " ".join(service["end"]["unchecked"])):
         assert "a pooler that the inventory does not name. A fence (atlasdb_kvs_new_login)" in text
         assert "server's timeline and position, since the database withholds" in text
+
+
+def test_a_client_whose_login_was_slow_is_found_although_pgbouncer_lists_its_database_no_more(database):
+    require("pgbouncer")
+    login, listing = {database.name: database.password}, f"stats_users = {database.name}\n"
+    with poolers.pgbouncer(database.server.port, login, "transaction", listing) as pooler:
+        options = {"host": "127.0.0.1", "port": pooler.port, "user": database.name, "password": database.password}
+        slow = psycopg.pq.PGconn.connect_start(
+            psycopg.conninfo.make_conninfo(dbname=database.name, application_name="slow", **options).encode()
+        )
+        # PgBouncer looks for idle databases three times a second, and does not count a client that is logging in.
+        while (state := slow.connect_poll()) != psycopg.pq.PollingStatus.OK:
+            assert state != psycopg.pq.PollingStatus.FAILED, slow.error_message
+            time.sleep(0.7)
+        listed = read_console(database.kvs, f"127.0.0.1:{pooler.port}", database.name)
+        slow.finish()
+    assert [one["application"] for one in listed.clients] == ["slow"]

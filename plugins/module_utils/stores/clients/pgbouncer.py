@@ -47,6 +47,8 @@ def read_console(kvs: Mapping, server: str, database: str) -> Console:
     if not all("application_name" in one for one in clients):
         raise _useless(server, "it lists application names only from version 1.18 on")
     names = {one["name"] for one in databases if one["database"] == database}
+    # A database of the fallback (*) leaves that list if it looks idle while a client is logging in.
+    names |= {database} - {one["name"] for one in databases}
     now = max(map(_since, clients))
     ours = [{"user": kvs["user"], "application": APPLICATION_NAME}]
     sessions = [_session(one, now) for one in clients if one["database"] in names]
