@@ -12,8 +12,9 @@ from ..module_utils.client_config.node_facts import NodeConfig, shown_of
 from ..module_utils.client_config.reading import TIMELOCK
 from ..module_utils.operations.client_config import ARGUMENT_SPEC, RUN
 from ..module_utils.operations.client_config_info import CONFIG, TARGET
+from ..module_utils.run.operation import went_wrong
 from ..plugin_utils.actions.journalled import Journalled
-from ..plugin_utils.actions.node_action import NodeAction, went_wrong
+from ..plugin_utils.actions.node_action import NodeAction
 from ..plugin_utils.hooks.rendering import Rendering
 
 

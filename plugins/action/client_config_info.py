@@ -16,7 +16,8 @@ from ..module_utils.planning.node_reach import first_reach_request, reach_result
 from ..module_utils.printable import key_name
 from ..module_utils.proofs import stamp_now
 from ..module_utils.refusal import Refusal
-from ..plugin_utils.actions.node_action import NodeAction, went_wrong
+from ..module_utils.run.operation import went_wrong
+from ..plugin_utils.actions.node_action import NodeAction
 from ..plugin_utils.actions.preload import preload
 from ..plugin_utils.hooks.rendering import Rendering
 from ..plugin_utils.hooks.task_files import Findings, has_all_variables, runs_hooks, try_task_files

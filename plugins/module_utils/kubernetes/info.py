@@ -13,7 +13,6 @@ from collections.abc import Iterable
 from typing import Any
 
 from ..node.files.disk import sha256
-from ..node.files.names import is_hold
 from ..node.files.switching import SWITCHED
 from ..node.processes.java import options_in
 from ..node.tls.client_ssl import UNCHECKED, Finding
@@ -39,7 +38,6 @@ def look(workload: Workload, asks_reach: bool) -> dict[str, Any]:
     """The result of node_info. ``workload`` in it has what only a workload has."""
     notes, settings, own = workload.notes, workload.settings, workload.own_files
     hold, switch, live = notes.hold, notes.switch, workload.live_pods
-    is_intact = workload.is_gated and is_hold(workload.content(workload.install))
     cause = None if workload.serves or (hold and not live) else cause_of(workload)
     grave = [{"code": one.code, "found": one.found, "do": one.do, "is_grave": True} for one in objections(workload)]
     environment = {name: one.value for name, one in environment_of(workload).items()}
@@ -56,8 +54,8 @@ def look(workload: Workload, asks_reach: bool) -> dict[str, Any]:
         "embedded": embedded and {f"{name}_b64": _kept(workload, one) for name, one in embedded._asdict().items()},
         "environment": {name: value for name, value in environment.items() if f"${{{name}".encode() in texts},
         "hold": hold and hold._asdict(),
-        "hold_intact": bool(hold) and is_intact,
-        "hold_undone": bool(hold) and not is_intact and workload.has_known_file,
+        "hold_intact": bool(hold) and workload.is_hold_intact,
+        "hold_undone": bool(hold) and not workload.is_hold_intact and workload.has_known_file,
         "seen_before": workload.was_seen,
         "switched": switch and {"how": switch.how, "run_id": switch.run_id, "sha256": switch.new.install},
         "as_switched": last_switch(workload) == SWITCHED,

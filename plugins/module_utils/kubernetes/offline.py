@@ -120,7 +120,7 @@ def require_held(workload: Workload) -> Hold:
 def prove(workload: Workload) -> list[dict[str, Any]]:
     """The proofs that the workload is down and stays down. Raises Refusal."""
     held = require_held(workload)
-    if not (workload.is_gated and is_hold(workload.content(workload.install))):
+    if not workload.is_hold_intact:
         raise Refusal("hold-impossible", f"Somebody has undone the hold of {workload.name}.", "Pause whoever did that.")
     require_ended(workload)
     if others := [pod.name for pod in workload.other_pods if pod.may_run and workload.shares_with(pod.spec)]:

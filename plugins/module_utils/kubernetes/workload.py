@@ -157,6 +157,11 @@ class Workload:
         return is_gated(self.spec)
 
     @property
+    def is_hold_intact(self) -> bool:
+        """Whether the key has the hold's text, and the template the gate."""
+        return self.is_gated and is_hold(self.content(self.install))
+
+    @property
     def is_observed(self) -> bool:
         """Whether its controller has acted on its last change."""
         return bool(self.found.get("status", {}).get("observedGeneration", 0) >= self.found["metadata"]["generation"])

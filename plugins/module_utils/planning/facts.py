@@ -557,6 +557,11 @@ ACCEPTED = "accepted unproven"
 """The prefix of a note that says what was accepted without a proof, and why."""
 
 
+def asks_for_fence(store: Mapping) -> bool:
+    """Whether the inventory names a new login for the ``store``, so that a migration shuts the old one out."""
+    return bool((store.get("fence") or {}).get("new"))
+
+
 def grouped(pairs: Iterable[tuple]) -> dict:
     """Each key of the (key, value) ``pairs`` with the list of its values, both in the order of the pairs."""
     found: dict = {}

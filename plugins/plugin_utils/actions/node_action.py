@@ -69,8 +69,3 @@ def call_of(module: str, arguments: dict) -> dict:
     if module in NODE_MODULES:
         module, arguments = "node_call", {**arguments, "module": module, "call_id": secrets.token_hex(8)}
     return {"module_name": f"{COLLECTION}.{module}", "module_args": arguments}
-
-
-def went_wrong(result: dict) -> bool:
-    """Whether the module failed or its host was unreachable."""
-    return bool(result.get("failed") or result.get("unreachable"))

@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterator
 
 from ...refusal import Refusal
-from ..facts import MIGRATE, MOVES, NEW_LIST, RENAME, REVERSE, ROLLING, TIMELOCK, Course, Node, Service
+from ..facts import MIGRATE, MOVES, NEW_LIST, RENAME, REVERSE, ROLLING, TIMELOCK, Course, Node, Service, asks_for_fence
 from .client_migration import AUTOMATED
 
 _UNSUPPORTED = "workload-unsupported"
@@ -58,7 +58,7 @@ def _proxy(service: Service, node: Node) -> Iterator[Refusal]:
     """A proxy in each pod need not keep a session for a client that the run has missed."""
     hosts = (node.config.get("way") or {}).get("hosts", [])
     local = [f"a proxy at {host}" for host in hosts if host and _LOOPBACK.fullmatch(host)]
-    has_fence = (service.store.get("fence") or {}).get("new")
+    has_fence = asks_for_fence(service.store)
     if (proxies := [*node.workload["proxies"], *local]) and service.state is not None and not has_fence:
         found = f"{node.name}: its pods reach the store through {proxies[0]}. A service mesh needs a fence."
         yield Refusal(_UNSUPPORTED, found, f"{_FENCE}.")
@@ -66,7 +66,7 @@ def _proxy(service: Service, node: Node) -> Iterator[Refusal]:
 
 def _lost_pods(service: Service, node: Node) -> Iterator[Refusal | str]:
     """Pods whose end no stop can be sure to see. A rollback lets the old login in again, so no fence helps there."""
-    if service.request.direction == MIGRATE and (service.store.get("fence") or {}).get("new"):
+    if service.request.direction == MIGRATE and asks_for_fence(service.store):
         return
     if node.workload["ending"] and not service.record.unfinished:
         found = f"{node.name}: the deletion of {', '.join(node.workload['ending'])} has not ended."

@@ -23,7 +23,7 @@ from ...stores.clients.messages import named_like_nodes
 from ...stores.clients.pgbouncer import Console
 from ...stores.clients.poolers import PGBOUNCER, PoolerHost, is_held_by, is_loopback, without_spare_poolers
 from ...stores.clients.sessions import behind, listed
-from ..facts import MIGRATE, Node, Record
+from ..facts import MIGRATE, Node, Record, asks_for_fence
 from .pods import sockets_of_pods, with_sockets
 
 _PROGRAMS = (PGBOUNCER, "haproxy")
@@ -113,7 +113,7 @@ def _found(store: Mapping, hidden: Sequence[Node], probes: Sequence[Mapping], as
 def _resumed(store: Mapping, pooler: dict, probes: Sequence[Mapping], asked: Asked) -> dict:
     """The view of an unfinished run. Its nodes may be down, and show their route no more."""
     seen = behind(pooler, store, probes, [])
-    if pooler["idle"] and not (store.get("fence") or {}).get("new"):
+    if pooler["idle"] and not asks_for_fence(store):
         seen["view"]["unseen"] = [_NO_POOLER_SEEN]
     try:
         return {**seen, **listed(_read(store, pooler["consoles"], asked), store)} if "consoles" in pooler else seen
@@ -234,7 +234,7 @@ def _will_be_fenced(store: Mapping, hidden: Sequence[Node], asked: Asked) -> boo
     and is shut out behind the pooler as anywhere. No pod can try a login: there the old one must have a session.
     """
     trials = [node.facts.get("login_tried") or {} for node in hidden if not node.workload]
-    wanted = bool((store.get("fence") or {}).get("new")) and asked.direction == MIGRATE
+    wanted = asks_for_fence(store) and asked.direction == MIGRATE
     if wanted and len(trials) < len(hidden):
         wanted = any(one["user"] == store["fence"]["old"] for one in store["sessions"])
     return wanted and all(one.get("sessions") or one.get("denied") for one in trials)

@@ -23,7 +23,7 @@ from ...stores.clients.poolers import GROUP, PGBOUNCER, PoolerHost, is_loopback
 from ...stores.clients.sessions import HOSTS, behind, with_spare_lists
 from ...stores.postgres.parameters import hosts_of
 from ..checks.reach_checks import NOT_CHECKED
-from ..facts import MIGRATE, MOVES, Course, Node, Service
+from ..facts import MIGRATE, MOVES, Course, Node, Service, asks_for_fence
 from ..node_state import abbreviate_names
 from .route import Asked, configured_ports, connections, local_ends_of
 
@@ -217,7 +217,7 @@ def _console_of(probe: Mapping, ports: Sequence[int]) -> str | None:
 
 
 def _is_fenced(store: Mapping, direction: str) -> bool:
-    return bool((store.get("fence") or {}).get("new")) and direction == MIGRATE
+    return asks_for_fence(store) and direction == MIGRATE
 
 
 def note_spare_poolers(service: Service, course: Course) -> list[str]:
