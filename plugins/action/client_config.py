@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import base64
 
-from ..module_utils.client_config.node_facts import NodeConfig, shown_of
+from ..module_utils.client_config.node_facts import NodeConfig, diff_to_show
 from ..module_utils.client_config.reading import TIMELOCK
 from ..module_utils.operations.client_config import ARGUMENT_SPEC, RUN
 from ..module_utils.operations.client_config_info import CONFIG, TARGET
@@ -69,7 +69,7 @@ class ActionModule(Journalled, Rendering, NodeAction):
             return staged
         return {
             "changed": staged["changed"],
-            "diff": {"prepared": shown_of(new.diff_redacted, probe)},
+            "diff": {"prepared": diff_to_show(new.diff_redacted, probe)},
             "before": {"mode": before.mode, "namespace": before.namespace},
             "after": {"mode": "embedded" if embedded else "timelock", "namespace": namespace or before.namespace},
         }

@@ -55,7 +55,7 @@ pod asks {rate} times a second. In seconds:
 
 
 class Outages(NamedTuple):
-    """Of one round, in seconds."""
+    """One round has these two outages, in seconds."""
 
     by_hand: float
     migration: float

@@ -69,7 +69,7 @@ def _marked(advice: str) -> str:
 
 
 def anchor(named: str) -> str:
-    """Of the runbook's first heading that begins with the name. Raises ValueError if there is none."""
+    """The anchor leads to the runbook's first heading that begins with the name. Raises ValueError if there is none."""
     headings = re.findall(r"^#+ (.*)$", RUNBOOK.read_text(encoding="utf-8"), re.MULTILINE)
     found = [heading for heading in headings if heading.startswith(named)]
     if not found:

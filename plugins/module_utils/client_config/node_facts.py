@@ -277,12 +277,12 @@ def describe(probe: dict, options: dict, rendered: str | None = None) -> dict:
     except Refusal as refusal:
         look["problems"].append(_of_refusal(refusal))
     for change in filter(None, (look["planned"], look["anew"])):
-        change["diff"] = shown_of(change["diff"], probe)
+        change["diff"] = diff_to_show(change["diff"], probe)
     return look
 
 
-def shown_of(diff: str, probe: dict) -> str:
-    """Of a Secret of Kubernetes only the lines that change are shown."""
+def diff_to_show(diff: str, probe: dict) -> str:
+    """The ``diff`` loses its unchanged lines if the file is in a Secret of Kubernetes."""
     is_secret = (probe.get("workload") or {}).get("is_secret")
     return "".join(line for line in diff.splitlines(keepends=True) if not (is_secret and line.startswith(" ")))
 

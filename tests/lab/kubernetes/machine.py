@@ -25,7 +25,7 @@ from lab.kubernetes import programs
 NODE = "lab"
 BRIDGE = "lab0"
 ADDRESS = "10.88.0.1"
-"""Of the node, the API server, and whatever else the pods are to reach."""
+"""The node, the API server and every other server that pods reach listen at this address."""
 
 API_PORT = 6443
 ETCD = "http://127.0.0.1:2379"

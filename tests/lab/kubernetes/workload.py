@@ -83,7 +83,7 @@ class Workload(Service):
         return templates.leader_block(urls, f"http://${{POD_NAME}}.{self.name}:{PORT}", TRUST_STORE)
 
     def variables(self) -> dict:
-        """Of its host in an inventory."""
+        """The workload's host has these variables in an inventory."""
         return {
             "ansible_connection": "local", "atlasdb_service_name": self.name, "atlasdb_service_manager": "kubernetes",
             "atlasdb_service_unit": self.unit, "atlasdb_kubernetes_namespace": self.namespace,
@@ -191,7 +191,7 @@ class Workload(Service):
         return data
 
     def requests(self) -> dict[Path, Requests]:
-        """Of each process that has ever served in one of its pods, by its journal."""
+        """Each process that has ever served in one of its pods has a journal with these requests."""
         read = {path: read_file(path) for path in (self._layout.journal / self.name).glob("*.journal")}
         return {path: requests for path, requests in read.items() if requests is not None}
 

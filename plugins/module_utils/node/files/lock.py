@@ -23,7 +23,7 @@ _SIGNATURE_BYTES = 1 << 20
 WARNINGS = "to_warn_of"
 """The key of a module's result under which it collects its warnings."""
 BACKGROUND_SECONDS = "seconds_in_background"
-"""The key for how long the work has taken there."""
+"""The key of a module's result that says how long its work has taken in the background."""
 _CARRIED = ("changed", "switched", "started", "rewritten", "held", "seen", "noticed", WARNINGS, BACKGROUND_SECONDS)
 """The keys of a module's result that say what it has done and met. Proofs are always taken anew."""
 
@@ -34,9 +34,9 @@ class Call(NamedTuple):
     run_id: str
     lock_timeout: float
     id: str | None = None
-    """The same when Ansible repeats the call after a lost connection."""
+    """The ID stays the same when Ansible repeats the call after a lost connection."""
     work: str = ""
-    """The same for a call that leaves its work to the background, and for the one that then waits for it."""
+    """A call that leaves its work to the background shares this name with the call that waits for it."""
     detach: Callable[[], None] | None = None
     """Ends the call, and returns in a process of the background."""
 

@@ -32,6 +32,8 @@ They are the controller's work, which takes longer when services compete for its
 """
 
 _NODES_IN_ADDED = 3
+"""_ADDED was measured with so many nodes."""
+
 _ADDED_BY_A_NODE = _Times(outage=0.4, whole=1.5)
 """What each further node adds: all nodes stop and start side by side, but the controller calls one after another."""
 

@@ -13,11 +13,11 @@
       when: timelock_is_coordinator
 
     - name: Renew old proofs, or look at the hosts of the store
-      ansible.builtin.include_tasks: "{{ 'plan/probe_store_hosts' if timelock_are_young else 'steps/stop_again' }}.yml"
+      ansible.builtin.include_tasks: "{{ 'plan/probe_store_hosts' if timelock_is_young else 'steps/stop_again' }}.yml"
       vars:
-        timelock_are_young: "{{ timelock_of_coordinator.timelock_gone.young | default(true) }}"
+        timelock_is_young: "{{ timelock_of_coordinator.timelock_gone.young | default(true) }}"
         timelock_store_wait: "{{ timelock_known.session_wait }}"
-      when: timelock_settings.view.kind == 'hosts' or not timelock_are_young
+      when: timelock_settings.view.kind == 'hosts' or not timelock_is_young
 
     - name: Write down that a client may invalidate the store from now on, where we could
       atlasdb.timelock.handover_step:

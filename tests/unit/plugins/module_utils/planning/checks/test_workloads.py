@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.node_facts import shown_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.node_facts import diff_to_show
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.sessions.pods import sockets_of_pods
@@ -78,5 +78,5 @@ def test_several_replicas_roll_back_only_to_a_leader_block(replicas, leaders, co
 
 def test_of_a_secret_only_the_changed_lines_are_shown():
     diff = "@@ -1,2 +1,2 @@\n licence: abc\n-leader: {}\n+timelock: {}\n"
-    assert shown_of(diff, {}) == diff
-    assert shown_of(diff, {"workload": {"is_secret": True}}) == diff.replace(" licence: abc\n", "")
+    assert diff_to_show(diff, {}) == diff
+    assert diff_to_show(diff, {"workload": {"is_secret": True}}) == diff.replace(" licence: abc\n", "")
