@@ -92,29 +92,20 @@ def test_pods_of_a_lost_kubelet_and_those_deleted_by_force_do_not_count_as_stopp
         pods = _names(workload)
         services.set(atlasdb_stop_timeout=15, timelock_session_wait=5)
 
-        run = services.begin("migrate.yml", breakpoints=("begin-stop", "begin-put_back"))
-        run.wait_at("begin-stop")
-        with cluster.lost_kubelet():
-            run.go_on("begin-stop")
-            run.wait_at("begin-put_back")
-            assert await_timestamps(workload, pods) == {"leader"}
-        run.go_on("begin-put_back")
-        run.wait()
+        for by_force in (False, True):
+            run = services.begin("migrate.yml", breakpoints=("begin-stop", "begin-put_back"))
+            run.wait_at("begin-stop")
+            with cluster.lost_kubelet():
+                if by_force:
+                    _delete_by_force(workload, *pods)
+                run.go_on("begin-stop")
+                run.wait_at("begin-put_back")
+                assert await_timestamps(workload, pods) == {"leader"}
+            run.go_on("begin-put_back")
+            run.wait()
 
-        assert "proof-missing" in run.codes and "fence" in " ".join(run.verdict), run.tail
-        services.assert_as_before()
-
-        with cluster.lost_kubelet():
-            _delete_by_force(workload, *pods)
-            workload.kubectl("scale", workload.unit, "--replicas=0")
-            _delete_by_force(workload, "--all")
-            until(lambda: not workload.pods(), workload.described)
-            run = services.play("migrate.yml")
-            assert await_timestamps(workload, pods) == {"leader"}
-
-        assert not run.ok and services.store(workload)[0] == ACTIVE, run.tail
-        workload.start()
-        services.assert_as_before()
+            assert "proof-missing" in run.codes and "fence" in " ".join(run.verdict), run.tail
+            services.assert_as_before()
 
         services.own[workload] = for_a_fence(lab, workload)
         services.set(atlasdb_stop_timeout=15)
