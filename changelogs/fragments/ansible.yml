@@ -12,3 +12,4 @@ bugfixes:
   - plan - the table said ``migrate`` although the fleet as a whole was refused.
   - all playbooks - ``--start-at-task``, and ``--limit`` with a host that has the name of its group, get a remedy that
     fits.
+  - side by side, a service could hang for ever as it began, on a lock that a callback held for another service.

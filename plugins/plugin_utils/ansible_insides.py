@@ -18,10 +18,12 @@ import secrets
 import sys
 import threading
 from collections.abc import Callable, Mapping
+from contextlib import AbstractContextManager
 from typing import Any
 
 from ansible import context
 from ansible._internal._task import TaskContext
+from ansible.executor.process.worker import WorkerProcess
 from ansible.executor.task_queue_manager import TaskQueueManager
 from ansible.inventory.host import Host
 from ansible.inventory.manager import InventoryManager
@@ -112,6 +114,17 @@ def queue_manager_of_run() -> TaskQueueManager:
     """In the thread of the run that reads ``queue_to_run``."""
     (strategy,) = vars(threading.current_thread())["_args"]
     return strategy._tqm
+
+
+def fork_only_with(lock: AbstractContextManager) -> None:
+    """From now on, Ansible holds ``lock`` while it starts a worker. It takes it before the lock of its Display."""
+    start = WorkerProcess.start
+
+    def start_with_lock(worker: WorkerProcess) -> None:
+        with lock:
+            start(worker)
+
+    WorkerProcess.start = start_with_lock
 
 
 class PlayInWorker(TaskQueueManager):

@@ -40,6 +40,10 @@ _LOOK_SECONDS = 0.2
 _RECEIVER = "atlasdb_timelock_receive"
 """The method of the run's Display that gets the calls. A worker can have no other code called in the run."""
 
+_TURN = threading.RLock()
+"""The run takes one call or event at a time, and forks only between them: a new worker has no thread that would release
+the locks that a callback or an import held at that moment, and would wait for them for ever."""
+
 
 class _Call(NamedTuple):
     """``of`` is _CALLBACKS, _DISPLAY or a part of the run's state."""
@@ -157,23 +161,21 @@ class _Receiver:
     def __init__(self, run: TaskQueueManager):
         self._run = run
         self._send_callback = run.send_callback
-        self._turn = threading.RLock()
         self._changes: list[_Call] = []
         self._starts: dict[str, _Call] = {}
         self._last_started = ""
 
     def take(self, call: _Call) -> None:
-        with self._turn:
-            if call.of == _CALLBACKS:
-                self._tell(call)
-            elif call.of == _DISPLAY:
-                getattr(Display(), call.method)(*call.args, **call.kwargs)
-            else:
-                self._changes.append(call)
+        if call.of == _CALLBACKS:
+            self._tell(call)
+        elif call.of == _DISPLAY:
+            getattr(Display(), call.method)(*call.args, **call.kwargs)
+        else:
+            self._changes.append(call)
 
     def __call__(self, method: str, *args: Any, **kwargs: Any) -> None:
         """An event of the run itself, such as the beginning or the result of a worker."""
-        with self._turn:
+        with _TURN:
             # The main thread reads the state without a lock, so no other may change it.
             if threading.current_thread() is threading.main_thread():
                 self._change_state()
@@ -212,17 +214,19 @@ def _task_of_result(call: _Call) -> Task | None:
 def listen() -> None:
     """Let the run take calls from ``run_play``. For the run's own process, before it forks."""
     setattr(Display(), _RECEIVER, _receive)
+    insides.fork_only_with(_TURN)
 
 
 def _receive(packed: bytes) -> None:
-    try:
-        run = insides.queue_manager_of_run()
-        if not isinstance(run.send_callback, _Receiver):
-            run.send_callback = _Receiver(run)
-        run.send_callback.take(pickle.loads(packed))
-    except Exception as error:  # It would end the thread that reads the workers' results, and the run would hang.
-        Display().warning(_lost(error))
-    _flush()
+    with _TURN:
+        try:
+            run = insides.queue_manager_of_run()
+            if not isinstance(run.send_callback, _Receiver):
+                run.send_callback = _Receiver(run)
+            run.send_callback.take(pickle.loads(packed))
+        except Exception as error:  # It would end the thread that reads the workers' results, and the run would hang.
+            Display().warning(_lost(error))
+        _flush()
 
 
 def _flush() -> None:

@@ -94,8 +94,8 @@ class Run:
         environment = playbooks.environment(
             ANSIBLE_CALLBACK_PLUGINS=str(playbooks.CALLBACKS), ANSIBLE_CALLBACKS_ENABLED="breakpoints",
             ANSIBLE_FORCE_COLOR="0", LAB_RUN=str(folder), LAB_BREAKPOINTS=",".join(breakpoints),
-            **(controller_python.environment() | settings),
-        )  # fmt: skip
+            **controller_python.environment(),
+        ) | settings  # fmt: skip
         with open(folder / "output", "wb") as output:
             self.process = subprocess.Popen(
                 command, cwd=playbooks.ROOT, env=environment, start_new_session=True,
