@@ -29,8 +29,9 @@ from checks.outcome import LOGS, ROOT, Check, Log, Outcome, perform
 from checks.parts import PARTS
 
 SHOWN_LINES = 80
-SHOWN_TESTS = 10
-SHOWN_COLUMNS = 300
+SHOWN_TESTS = 3
+SHOWN_COLUMNS = 150
+SHOWN_OF_ERRORS = 1500
 COLUMNS = 120
 NICE = 10
 REST = "rest"
@@ -130,6 +131,9 @@ def summarise(outcomes: list[Outcome]) -> None:
     for outcome in outcomes:
         for line in outcome.not_passed[:SHOWN_TESTS]:
             print(f"{outcome.name}: {line[:SHOWN_COLUMNS]}")
+        shown = outcome.errors[:SHOWN_TESTS]
+        for error in shown:
+            print(f"{outcome.name}: ... {error[-SHOWN_OF_ERRORS // len(shown) :]}")
     counts = {result: sum(each.result == result for each in outcomes) for result in ("passed", "failed", "skipped")}
     print(", ".join(f"{count} {result}" for result, count in counts.items()))
 

@@ -25,7 +25,8 @@ SKIPPED = re.compile(r"^SKIPPED \[(\d+)\] ([^:\s]+)(?::\d+)?: (.*)$", re.MULTILI
 NOT_RUN = re.compile(r"^(WARNING: Skipping .*|.*[Ss]kipping sanity test .*)$", re.MULTILINE)
 # The lines in which pytest sums up, one a test, and in which ansible-test says what is wrong.
 NOT_PASSED = re.compile(r"^((?:FAILED|ERROR:?) \S.*)$", re.MULTILINE)
-RAISED_AT = re.compile(r"^\S+\.py:\d+: \w+$", re.MULTILINE)
+# What pytest prints of an exception, and below it where that was raised.
+RAISED = re.compile(r"((?:^E(?: .*)?\n)+)\n?(\S+\.py:\d+: \w+$)?", re.MULTILINE)
 PYTEST_CLOSING = re.compile(r"^=* ?((?:\d+ \w+(?:, )?)+ in [\d.]+s)", re.MULTILINE)
 
 
@@ -114,6 +115,7 @@ class Outcome:
     detail: str = ""
     not_run: list[str] = field(default_factory=list)
     not_passed: list[str] = field(default_factory=list)
+    errors: list[str] = field(default_factory=list)
 
 
 def not_run(said: str) -> list[str]:
@@ -126,6 +128,15 @@ def not_run(said: str) -> list[str]:
         which = ", ".join(f"{name} {count}" for name, count in sorted(files.items()))
         lines.append(f"{files.total()} test{'s' * (files.total() > 1)}: {reason} ({which})")
     return lines + sorted(set(NOT_RUN.findall(said)))
+
+
+def errors(said: str) -> list[str]:
+    """Each exception once, on one line, without the recap of a playbook that it quotes."""
+    found = []
+    for message, place in RAISED.findall(said):
+        lines = [line[1:].strip(" *") for line in message.splitlines() if " unreachable=" not in line]
+        found.append(" | ".join(filter(None, [*lines, place])))
+    return list(dict.fromkeys(found))
 
 
 def perform(check: Check, again: bool = True) -> Outcome:
@@ -158,5 +169,5 @@ def perform(check: Check, again: bool = True) -> Outcome:
     closing = PYTEST_CLOSING.findall(said)
     if closing and not detail:
         detail = "; ".join(closing)
-    not_passed = NOT_PASSED.findall(said) + RAISED_AT.findall(said) if result == "failed" else []
-    return Outcome(check.name, result, seconds, detail, not_run(said), not_passed)
+    failure = said if result == "failed" else ""
+    return Outcome(check.name, result, seconds, detail, not_run(said), NOT_PASSED.findall(failure), errors(failure))

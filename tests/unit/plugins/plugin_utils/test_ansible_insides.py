@@ -19,7 +19,9 @@ INSIDES = PLUGINS / "plugin_utils" / "ansible_insides.py"
 
 USED = {
     "ansible._internal._task": ["class TaskContext"],
-    "ansible.executor.process.worker": ["self._final_q = ", "self._play_context = ", "display.set_queue("],
+    "ansible.executor.process.worker": [
+        "self._final_q = ", "self._play_context = ", "display.set_queue(", "def start(self)",
+    ],
     "ansible.executor.stats": ["def increment(", "def set_custom_stats(", "def update_custom_stats("],
     "ansible.executor.task_queue_manager": [
         "self._stats = ", "def load_callbacks(self)", "def send_callback(self, method_name, *args, **kwargs)",
