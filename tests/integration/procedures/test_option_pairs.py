@@ -29,7 +29,7 @@ from support.fleet import CASSANDRA, Fleet, Run, fleet, lab
 __all__ = ["lab"]
 
 DRAWS = list(drawn.draws())
-NODES = 2
+NODES = 3
 GATE = "127.0.0.1"
 
 
@@ -148,7 +148,8 @@ class Operator:
             imported = {"import_playbook": f"atlasdb.timelock.{play.playbook}", "vars": balancer.variables}
             wrapper.write_text(yaml.safe_dump([imported]))
             playbook = str(wrapper)
-        return services.play(playbook, "-e", json.dumps(given))
+        forks = [f"--forks={NODES - 1}"] if play.few_forks else []
+        return services.play(playbook, "-e", json.dumps(given), *forks)
 
     def _assert_serves(self, service: Service, part: drawn.Part) -> None:
         """Every node takes timestamps where it should, none of which went back, and the fence is as it should be."""

@@ -21,7 +21,7 @@ SERVER_LIST, RENAME, ROLLBACK, REPAIR = "server list", "rename", "rollback", "re
 NOWHERE, INVENTORY, PLAYBOOK, COMMAND_LINE = "none", "inventory", "playbook", "-e"
 
 OF_A_SERVICE = {"fence": (False, True), "manager": MANAGERS, "store": (POSTGRES, CASSANDRA)}
-OF_A_RUN = dict.fromkeys(("one_wave", "side_by_side", "via", "start_together"), (False, True))
+OF_A_RUN = dict.fromkeys(("one_wave", "side_by_side", "via", "start_together", "few_forks"), (False, True))
 OPTIONS = {
     "way": (REHEARSAL, MIGRATE, AUTOMATED, FAILED_START, SERVER_LIST, RENAME, ROLLBACK, REPAIR),
     "hooks": (NOWHERE, INVENTORY, PLAYBOOK, COMMAND_LINE),
@@ -74,6 +74,8 @@ class Play(NamedTuple):
     side_by_side: bool
     via: bool
     start_together: bool
+    few_forks: bool
+    """Whether a service has more nodes than Ansible has forks."""
 
     def values(self, part: Part) -> dict[str, object]:
         """The value of every option for one of its services."""
