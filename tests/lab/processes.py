@@ -13,6 +13,7 @@ import contextlib
 import os
 import signal
 import time
+from pathlib import Path
 from typing import NamedTuple
 
 LAB_VARIABLE = "ATLASDB_LAB"
@@ -74,6 +75,17 @@ def owned_by(lab_id: str) -> list[Process]:
         if process is not None and variable in _environment(process.pid):
             found.append(process)
     return found
+
+
+def using(folder: Path) -> list[Process]:
+    """Every process that works in the folder or names a file of it on its command line, but ourselves."""
+    found = []
+    for place in Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):
+            names_it = os.fsencode(f"{folder}/") in (place / "cmdline").read_bytes()
+            if int(place.name) != os.getpid() and (names_it or (place / "cwd").readlink().is_relative_to(folder)):
+                found.append(identify(int(place.name)))
+    return list(filter(None, found))
 
 
 def _environment(pid: int) -> list[bytes]:

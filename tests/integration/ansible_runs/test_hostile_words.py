@@ -40,7 +40,7 @@ def test_a_node_in_any_folder_goes_down_and_comes_up_and_nothing_else_happens(tm
         assert host.online("timelock")["started"] and host.is_serving()
         assert host.config.read_bytes() == host.new
     finally:
-        host.down()
+        host.close()
     assert not list(tmp_path.rglob("pwned")) and [path.name for path in tmp_path.iterdir()] == [name]
 
 

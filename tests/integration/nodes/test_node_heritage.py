@@ -79,7 +79,7 @@ def service():
         os.chmod(folder, 0o755)
         yield lambda *words, **more: made.append(Service(Path(folder) / "orders", *words, **more)) or made[0]
         for one in made:
-            one.host.down()
+            one.host.close()
 
 
 @pytest.mark.parametrize(("manager", "by"), [("sls", AS_USER), ("command", AS_USER), ("command", "")])

@@ -141,7 +141,7 @@ def connected(tmp_path, store, monkeypatch):
     monkeypatch.setattr(offline, "_PORT_SECONDS", 1.0)
     host = Host(tmp_path / "host", "command", ports.free_port(), f"timelock: {STORE}:{store.port}\n").up()
     yield host
-    host.down()
+    host.close()
 
 
 def stop(host, store, **more):

@@ -181,11 +181,17 @@ class Host:
             shutil.copytree(self.folder / "saved" / name, self.folder / name)
 
     def down(self) -> None:
-        """End what the test left running, and wait until it is gone."""
+        """End the process of the pid file, and wait until it is gone."""
         with contextlib.suppress(OSError, ValueError):
             if process := processes.identify(self.pid()):
                 processes.send(process, signal.SIGKILL)
                 processes.wait_gone([process], PATIENCE)
+
+    def close(self) -> None:
+        """End all that the test has left running, also a service that has not yet written its pid file."""
+        self.down()
+        while left := processes.using(self.folder):
+            assert not processes.end(left, grace=0)
 
 
 def wait_for(condition, seconds: float = PATIENCE) -> bool:
