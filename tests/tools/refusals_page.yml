@@ -33,7 +33,7 @@ The inventory and the controller:
     TimeLock, so name its services with `--limit`.
   inventory-vars-internal: |
     A role keeps its own results under that name, and your variable would overrule them. For example,
-    `timelock_highest_issued` is an option, and `timelock_highest` is not.
+    `timelock_release_lock` is an option, and `timelock_released` is not.
   inventory-vars-invalid: |
     One of these:
 
@@ -57,9 +57,8 @@ The inventory and the controller:
     [`timelock_via`](inventory.md#stores-and-timelock-behind-another-host) only the connections lead there. `status.yml`
     needs no proofs, and takes either.
   controller-requirements: |
-    A Python package is missing where the modules run, so nobody can read the store or ask TimeLock. That is the
-    controller, or the host that `timelock_delegate` names. TimeLock needs `requests`; the nodes need no package.
-    `awx_workflow.yml` needs the collection `awx.awx`.
+    A Python package is missing on the controller, or on `timelock_delegate`. The nodes need none. Kubernetes needs
+    `kubectl`, and `awx_workflow.yml` the collection `awx.awx`.
   reason-missing: |
     `timelock_accept_unproven` or `timelock_accept_identity` says yes or no where a reason is wanted.
 
@@ -96,7 +95,7 @@ The nodes' configuration:
     file of a held node. The next run stages it anew.
   config-not-writable: |
     *Plan, window.* The folder of the configuration file is full, read-only or immutable, or the login may not write
-    there. So the node could not be held.
+    there. On Kubernetes the file is not from a ConfigMap or a Secret, or that is immutable. No hold is possible.
   config-template: |
     What `atlasdb_config_template` renders for a node is not this service's configuration with TimeLock. The message
     says what is wrong. `plan --diff` without the template shows what an edited file would have.
@@ -157,8 +156,8 @@ Where timestamps come from:
       small](runbook.md#ts-was-too-small-and-clients-have-started). If the message says that the record is older than
       the node's last run, the service may have been renamed since: the reports of its runs say to what.
   config-drifted: |
-    *Status.* A node was moved to TimeLock, and its configuration is an older one again. Mostly configuration management
-    wrote it. What to do depends on what else the message says:
+    *Status, end of a run.* A node was moved to TimeLock, and has an older configuration again, mostly from
+    configuration management. What to do depends on what else the message says:
 
     - *Nothing else*: no timestamp is in danger, but the node will not serve after its next start. `migrate.yml` brings
       it back.
@@ -206,8 +205,9 @@ The store:
     has the statements for both sides, which [Standbys and subscribers](replication.md#subscribers) explains.
   kvs-identity: |
     *Plan, window.* This is not the database of before: another server, a standby, an older copy, or another table. Its
-    bound may be too small. Or PostgreSQL has several timestamp tables: type `SHOW search_path;` with the service's
-    login, and give that as `search_path` in `atlasdb_kvs_overrides`.
+    bound may be too small. Or Cassandra's CQL and Thrift ports lead to two clusters. Or PostgreSQL has several
+    timestamp tables: type `SHOW search_path;` with the service's login, and give that as `search_path` in
+    `atlasdb_kvs_overrides`.
   kvs-lock-held: |
     *Prepare, window.* Another session, such as a backup, holds a lock on PostgreSQL's timestamp table or on the record.
     `timelock_ignore_sessions` does not help. The run waits for `timelock_session_wait` before the stop, and five
@@ -377,14 +377,14 @@ TimeLock's servers:
 
 The nodes and their proofs:
   node-unreachable: |
-    Ansible could not look at a node, and the message says why. `No start of json char found` means a broken Python.
+    Ansible could not look at a node, or `kubectl` at a workload. `No start of json char found` means a broken Python.
     Take the node out only if it is [gone for good](runbook.md#a-node-is-gone-for-good).
   node-unhealthy-before: |
     A node is down, still starting, or not healthy, and its migration has not begun. A node that does not run cannot be
     proved gone later. If it has its old configuration, and the store is invalidated, it cannot become healthy: stop it,
     and `migrate.yml` takes it to TimeLock. A rollback, a rename and a resumed run go on with a node that is down.
   node-lost: |
-    *Prepare, window.* A node stopped answering, or was left out of a step. It may be running, and issuing timestamps.
+    *Prepare, window, end of a run.* A node stopped answering, or was left out of a step. It may still issue timestamps.
     Before the invalidation the others are put back. After it they go on, if the node was proved gone. If it is gone for
     good, see [the runbook](runbook.md#a-node-is-gone-for-good).
   node-still-running: |
@@ -432,7 +432,7 @@ The nodes and their proofs:
       Look on every host, and say so in `timelock_accept_unproven`.
     - *A pod was [not seen to end](kubernetes.md#if-something-interferes)*, in this run or an earlier one.
     - *Nobody has looked at a host of Cassandra.* Add it to `cassandra_nodes`, or make it reachable.
-    - *A host of a pooler* cannot be reached, or its login is not root. Fix that, or put up a fence.
+    - *A pooler* does not answer, or its host cannot be reached as root. Fix that, or put up a fence.
     - *A node's address is also that of another service's node, or stands in `timelock_kvs_known_clients`.* Its
       connections could not be told from theirs.
     - *Another service has sessions there, and nobody has read which keyspace it uses*, mostly because of `--limit`.
