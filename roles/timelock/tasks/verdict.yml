@@ -35,8 +35,9 @@
 
 - name: Fail the hosts of services that are not migrated
   when: timelock_verdict.not_migrated | length > 0
-  # One host skips for all, which saves two processes for each other one.
-  run_once: "{{ timelock_verdict.not_migrated | length == 0 }}"
+  # One host skips for all, which saves two processes for each other one. Ansible evaluates this before any `when`,
+  # so also where the verdict is skipped and there is no plan.
+  run_once: "{{ timelock_verdict.not_migrated | default([]) | length == 0 }}"
   block:
     # All nodes of such a service fail, and one of them says why.
     - name: Fail the hosts that another node speaks for

@@ -12,8 +12,6 @@ from support.fleet import Fleet, fleet, lab, wait_for
 
 __all__ = ["lab"]
 
-pytestmark = pytest.mark.long("faults")
-
 
 def _record(services: Fleet) -> tuple[int, dict | None, dict]:
     with services.lab.postgres.connect(services.services[0].name) as session:
@@ -21,6 +19,13 @@ def _record(services: Fleet) -> tuple[int, dict | None, dict]:
     return row
 
 
+def test_a_run_that_is_only_to_release_a_lock_needs_no_plan_and_changes_nothing_where_there_is_none(lab, tmp_path):
+    with fleet(lab, tmp_path, 1, rate=2) as services:
+        run = services.play("repair.yml", "-e", "timelock_release_lock=another")
+        assert run.ok and not run.changed and run.said("Say which locks are free"), run.tail
+
+
+@pytest.mark.long("faults")
 def test_the_lock_of_the_named_run_is_released_once_it_is_dead_and_its_service_stays_unfinished(lab, tmp_path):
     with fleet(lab, tmp_path, 1, rate=2) as services:
         run = services.begin("migrate.yml", breakpoints=("begin-fast_forward",))
