@@ -219,7 +219,7 @@ def test_the_automatic_rollback_has_watched_timelock_during_the_failed_start(lab
     with fleet(lab, tmp_path, 1, rate=2) as services:
         (node,) = services.nodes
         services.set(timelock_quiet_seconds=20, atlasdb_start_timeout=20)
-        failed_starts.hang(node)
+        failed_starts.hang(node, tmp_path / "started")
         run = services.play("migrate.yml")
         assert "the run has rolled back" in run.output, run.tail
         (journal,) = services.reports.glob("*.jsonl")

@@ -118,7 +118,7 @@ def test_a_file_that_changed_while_the_node_was_held_is_not_switched_in(story):
     _failed_in(story, "restart_others", name)
     service = story.named[name]
     first, edited = service.nodes
-    assert any(line.startswith(f"{service.name}: the store is invalidated") for line in story.first.verdict)
+    assert f"{service.name}: no node was put back, since the store is invalidated." in story.first.verdict
     assert story.after[name]["nodes"] == [(first.name, "timelock", None), (edited.name, None, ANY)]
     assert _of(edited, story.after[name]) == _of(edited, story.before[name])
 
