@@ -8,6 +8,7 @@ bugfixes:
   - plan - a hook with an undefined variable or a broken template failed in the outage. It is refused before the stop.
   - migrate - a template that gives another text each time, as with ``template_run_date``, was always refused as
     ``plan-stale``. It is rendered once for a run, and its comments do not make a plan file stale.
+  - client_config_info - a call outside of a role ended with an error of Python if the node had a hook.
   - plan - warns if ``timelock_report_dir`` cannot be written.
   - plan - the table said ``migrate`` although the fleet as a whole was refused.
   - all playbooks - ``--start-at-task``, and ``--limit`` with a host that has the name of its group, get a remedy that

@@ -61,11 +61,12 @@ def _is_of_collection(playbook: str) -> bool:
 def try_task_files(variables: Mapping, templar: Templar, task: Task, loader: DataLoader) -> Findings:
     """Raise Refusal ``inventory-vars-invalid`` if Ansible cannot load a file named by OPTIONS, or its includes.
 
-    ``templar`` has the node's ``variables``, and ``task`` belongs to the same role.
+    ``templar`` has the node's ``variables``, and ``task`` belongs to the same role. A task outside of roles is a
+    user's own call of the module, which no hook follows.
     """
     found = Findings([], [], [])
     named = {option: file for option in OPTIONS if (file := templar.template(variables.get(option, "")))}
-    if not named:
+    if not named or insides.role_of(task) is None:
         return found
     # The second hook may use what the first one registers.
     trial = Trial(templar, task, variables)
