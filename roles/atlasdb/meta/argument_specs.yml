@@ -11,8 +11,7 @@ argument_specs:
     description:
       - The variables of a node. Variables of a whole service, such as O(atlasdb_service_name), are best set for the
         service's group.
-      - The playbooks of this collection use the role. Its entry points are V(look), V(stage), V(stop), V(start) and
-        V(put_back), and all read these variables.
+      - The playbooks of this collection use the role. All of its entry points read these variables.
     author: the atlasdb.timelock authors
     options:
       atlasdb_service_name:
@@ -135,16 +134,19 @@ argument_specs:
       atlasdb_kubernetes_context:
         type: str
         default: ""
+        version_added: 0.4.0
         description:
           - The context of C(kubectl) that has the workload. By default it is the current one.
       atlasdb_kubernetes_namespace:
         type: str
         default: ""
+        version_added: 0.4.0
         description:
           - The workload's namespace. By default it is that of the context.
       atlasdb_kubernetes_container:
         type: str
         default: ""
+        version_added: 0.4.0
         description:
           - The container with the service. By default it is the only one that mounts O(atlasdb_config_path).
       atlasdb_kubernetes_paused:
@@ -152,6 +154,7 @@ argument_specs:
         elements: str
         default: []
         choices: [argocd, flux, keda]
+        version_added: 0.4.0
         description:
           - The tools that manage the workload, and that you have paused for the time of the run.
       atlasdb_start_command:

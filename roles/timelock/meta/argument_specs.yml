@@ -10,8 +10,7 @@ argument_specs:
       - The variables of the handover. Set them for all hosts; O(timelock_adopt_namespace), O(timelock_accept_unproven),
         O(timelock_accept_identity), O(timelock_ignore_sessions), O(timelock_kvs_known_clients) and
         O(timelock_kvs_poolers) may be set for the group of one service. They then apply only to that service.
-      - The playbooks of this collection use the role. Its entry points are V(look), V(first_plan), V(show_plan),
-        V(handover), V(verdict) and V(status), and all read these variables.
+      - The playbooks of this collection use the role. All of its entry points read these variables.
     author: the atlasdb.timelock authors
     options:
       timelock_server_urls:
@@ -67,13 +66,13 @@ argument_specs:
         type: str
         default: ""
         description:
-          - A PEM file on O(timelock_delegate) with the authorities that may issue the servers' certificates. By default
-            those of the system.
+          - A PEM file with the authorities that may issue the servers' certificates. By default those of the system.
+          - It lies on the controller, also with O(timelock_via), unless you set O(timelock_delegate).
       timelock_client_cert:
         type: str
         default: ""
         description:
-          - A PEM file on O(timelock_delegate) with the certificate that the collection shows to TimeLock.
+          - A PEM file with the certificate that the collection shows to TimeLock, on the host of O(timelock_ca_path).
       timelock_client_key:
         type: str
         default: ""
@@ -331,8 +330,8 @@ argument_specs:
         default: false
         description:
           - Whether C(status.yml) takes a timestamp from each service's namespace. That is the only way to read
-            TimeLock's counter. If V(false), the checks that need the counter are skipped. The other playbooks always
-            take a timestamp.
+            TimeLock's counter. If V(false), the checks that need the counter are skipped. The reading at the end of
+            a run does the same. A plan always takes a timestamp.
       timelock_history_hours:
         type: int
         default: 0
