@@ -19,8 +19,8 @@ import yaml
 
 ROOT = Path(__file__).parents[2]
 RELEASED = {
-    version: json.loads(Path(__file__).with_name(f"offered-{version}.json").read_text(encoding="utf-8"))
-    for version in ("0.1.0", "0.2.0", "0.3.0")
+    path.stem.removeprefix("offered-"): json.loads(path.read_text(encoding="utf-8"))
+    for path in sorted(Path(__file__).parent.glob("offered-*.json"))
 }
 
 

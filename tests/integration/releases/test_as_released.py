@@ -120,6 +120,22 @@ def test_what_was_written_for_0_2_0_migrates_and_a_role_s_parameters_count_side_
     assert {path.stem for path in tmp_path.glob("*.left")} == set(NODES)
 
 
+SAID = {
+    "0.3.0": ["leader, active, logins: 1"],
+    "0.4.0": ["leader, asked: True, runs: True", "orders-1 joins, on Linux", "orders-2 joins, on Linux"],
+}
+"""What the modules and hooks of each version's site.yml tell."""
+
+
+@pytest.mark.parametrize("version", SAID)
+def test_what_was_written_for_a_later_release_migrates_and_goes_back(services, tmp_path, version):
+    user = User(services, tmp_path, version, "inventory.yml")
+    assert sorted(user.play("site.yml").said("Say what they found", "Tell the load balancer")) == SAID[version]
+    services.assert_migrated()
+    user.play("reverse.yml", "-e", json.dumps({"timelock_waves": [2]}))
+    services.assert_as_before()
+
+
 def test_the_plan_sees_options_that_only_an_import_sets(services, tmp_path):
     user = User(services, tmp_path, "0.1.0", "prod/hosts.yml")
     options = {

@@ -4,9 +4,10 @@
 """Services that a release has migrated, taken back or left in the middle are gone on with.
 
 `left-by-VERSION.json` has what that version left of services of the lab: timestamp row, record, and the files of the
-nodes. Two runs were killed, before the fast-forward and after the invalidation. Of 0.2.0 there are also the plan that
-these runs applied, journals and a report, and a node that its server_list.yml held. What belongs to one lab or machine
-is a placeholder there, and so are the hashes of files that hold one.
+nodes. Two runs were killed, before the fast-forward and after the invalidation. From 0.2.0 on there are also the plan
+that these runs applied, journals and reports, and a node that server_list.yml held; from 0.3.0 on a killed rehearsal.
+What belongs to one lab or machine is a placeholder there, and so are the hashes of files that hold one. `record.py`
+writes these files, and those of a TimeLock server and of workloads.
 """
 
 from __future__ import annotations
@@ -18,18 +19,28 @@ from pathlib import Path
 from string import Template
 from urllib.parse import urlsplit
 
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes import workload
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.holder import holder_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.server import record
 
 from lab import by_hand
+from lab.lab import Lab
 from lab.service import Node, Service
 from support.fleet import Fleet, fleet, lab
+from unit.plugins.module_utils.kubernetes.cluster import NEW, OLD, SPEC, Cluster, Run
 
 __all__ = ["lab"]
 
-LEFT = {
-    version: json.loads(Path(__file__).with_name(f"left-by-{version}.json").read_text())
-    for version in ("0.1.0", "0.2.0")
-}
+
+def _by_version(name: str) -> dict[str, dict]:
+    paths = sorted(Path(__file__).parent.glob(f"{name}-*.json"))
+    return {path.stem.removeprefix(f"{name}-"): json.loads(path.read_text()) for path in paths}
+
+
+LEFT, SERVERS, WORKLOADS = map(_by_version, ("left-by", "server-left-by", "workloads-left-by"))
+SERVER_FILE = "timelock.yml"
+"""The one file of the recorded server, which holds its own name."""
 IDENTITY = """
 SELECT system_identifier, oid, '_timestamp'::regclass::oid, pg_current_wal_lsn() - '0/0'
 FROM pg_control_system(), pg_database WHERE datname = current_database()
@@ -50,8 +61,9 @@ def test_what_0_1_0_left_is_migrated_and_goes_back_to_the_files_that_it_kept(lab
         _assert_migrated_and_back(services, first)
 
 
-def test_what_0_2_0_left_is_reported_migrated_by_its_plan_and_goes_back(lab, tmp_path):
-    states = LEFT["0.2.0"]
+@pytest.mark.parametrize("version", [version for version in LEFT if version != "0.1.0"])
+def test_what_a_later_release_left_is_reported_migrated_by_its_plan_and_goes_back(lab, tmp_path, version):
+    states = LEFT[version]
     with fleet(lab, tmp_path, *(len(left["nodes"]) for left in states.values()), rate=2) as services:
         services.set(timelock_waves=[len(states)], timelock_quiet_seconds=1)
         first = {node: node.config_path.read_text() for node in services.nodes}
@@ -73,9 +85,36 @@ def test_what_0_2_0_left_is_reported_migrated_by_its_plan_and_goes_back(lab, tmp
         texts = [node.config_path.read_text() for node in (held, serving)]
         assert all(url in text for text in texts for url in lab.settings.timelock_urls)
 
+        if rehearsed := named.get("held_in_a_rehearsal"):
+            ended = services.play("rehearse.yml", "--limit", rehearsed.name)
+            assert ended.ok and rehearsed.nodes[0].health() is None, ended.tail
+
         changed = services.migrate("-e", f"timelock_plan_file={plan}").changed
         assert not {named["migrated"].nodes[0].name, held.name} & set(changed)
         _assert_migrated_and_back(services, first)
+
+
+@pytest.mark.parametrize("version", SERVERS)
+def test_the_record_of_a_server_says_that_it_serves_with_the_files_that_it_has(tmp_path, monkeypatch, version):
+    monkeypatch.chdir(tmp_path)
+    Path(SERVER_FILE).write_text(SERVER_FILE)
+    Path("cluster.json").write_text(json.dumps(SERVERS[version]))
+    found = record.read(".")
+    assert (found["state"], found["fresh"], record.changed(found, [SERVER_FILE])) == (record.SERVING, "7", [])
+
+
+@pytest.mark.parametrize(("version", "state"), [(version, one) for version in WORKLOADS for one in WORKLOADS[version]])
+def test_a_workload_that_a_release_left_is_migrated_and_goes_back(monkeypatch, version, state):
+    cluster = Cluster()
+    monkeypatch.setattr(workload, "Kubectl", cluster)
+    cluster.objects = WORKLOADS[version][state]
+    cluster.workload = cluster.objects["deployment/orders"]
+    there, back = Run(2), Run(3)
+    assert not any(result.get("failed") for result in there.migrate())
+    assert [pod["read"] for pod in cluster.pods] == [NEW] * 2
+    results = [back.stage(OLD, embedded=True, from_timelock=True), back.stop(), back.start()]
+    assert not any(result.get("failed") for result in results)
+    assert [pod["read"] for pod in cluster.pods] == [OLD] * 2 and cluster.workload["spec"]["template"]["spec"] == SPEC
 
 
 def _assert_migrated_and_back(services: Fleet, first: dict[Node, str]) -> None:
@@ -105,16 +144,15 @@ def _leave(services: Fleet, service: Service, left: dict) -> dict:
     """Make the service as it was left. Returns the values of the placeholders."""
     lab = services.lab
     service.stop()
-    own = _placeholders(services, service)
+    own = placeholders_of(services, service) | identity_of(lab, service)
     with lab.postgres.connect(service.name) as session:
-        identity = session.execute(IDENTITY).fetchone()
-        own.update(zip(("system_identifier", "database_oid", "table_oid", "position"), identity, strict=True))
         session.execute(f"SET ROLE {service.name}; {Template(left['record']).substitute(own)}")
     ((column, bound),) = left["timestamp"].items()
     store = by_hand.store(lab, service.name)
     # A plan's service has not been touched, and keeps the bound that it has.
     if left["record"]:
         store.write_bound(bound)
+    if left["timelock"]:
         by_hand.fast_forward(lab, service.name, left["timelock"])
     if column == by_hand.BACKUP:
         store.invalidate()
@@ -126,7 +164,13 @@ def _leave(services: Fleet, service: Service, left: dict) -> dict:
     return own
 
 
-def _placeholders(services: Fleet, service: Service) -> dict:
+def identity_of(lab: Lab, service: Service) -> dict:
+    with lab.postgres.connect(service.name) as session:
+        identity = session.execute(IDENTITY).fetchone()
+    return dict(zip(("system_identifier", "database_oid", "table_oid", "position"), identity, strict=True))
+
+
+def placeholders_of(services: Fleet, service: Service) -> dict:
     lab = services.lab
     own = {
         **holder_of("", os.getpid()), "uid": os.getuid(), "gid": os.getgid(), "lab": lab.layout.folder,
