@@ -9,6 +9,8 @@ minor_changes:
     ``nodes`` has it as ``do``.
   - plan - a client of AtlasDB 0.1140.0 or later gets a warning if TimeLock's package is older than 0.1606.0.
 bugfixes:
+  - timelock_servers - if one server could not be reached, the run said that ``--limit`` leaves out all of them. It
+    now names that server, and the cause.
   - timelock_servers - calls during the first election, the rolling restart and the proof gave up after 30 s, whatever
     ``timelock_server_start_timeout`` said.
   - timelock_servers - no run could start the servers of an unfinished bootstrap once several of them were down, since

@@ -9,8 +9,19 @@ from __future__ import annotations
 from ansible.utils.display import Display
 
 from ..module_utils.operations.timelock_server_plan import timelock_server_plan
+from ..module_utils.planning.ansible_errors import unread_host
+from ..module_utils.refusal import Refusal
+from ..module_utils.run.operation import went_wrong
 from ..plugin_utils.actions.operation_action import OperationAction
 from ..plugin_utils.inventory.internal_variables import refuse_internal
+
+
+def _unread_server(task_vars: dict) -> Refusal | None:
+    """One such server ends the first play for all, so that the others would seem to be left out."""
+    for name in task_vars["groups"].get("timelock_servers", []):
+        if went_wrong(look := task_vars["hostvars"][name].get("timelock_server_look", {})):
+            return unread_host(name, look)
+    return None
 
 
 class ActionModule(OperationAction):
@@ -20,9 +31,9 @@ class ActionModule(OperationAction):
     needs_the_delegate = False
 
     def perform(self, task_vars: dict) -> dict:
-        """The plan, or a refusal if an internal variable is set."""
-        internal = refuse_internal(self._loader)
-        result = internal.result() if internal else super().perform(task_vars)
+        """The plan, or a refusal if an internal variable is set or a server has not answered."""
+        refusal = refuse_internal(self._loader) or _unread_server(task_vars)
+        result = refusal.result() if refusal else super().perform(task_vars)
         for caution in result.get("cautions", []):
             Display().warning(caution)
         return result

@@ -377,8 +377,8 @@ TimeLock's servers:
 
 The nodes and their proofs:
   node-unreachable: |
-    Ansible could not look at a node, or `kubectl` at a workload. `No start of json char found` means a broken Python.
-    Take the node out only if it is [gone for good](runbook.md#a-node-is-gone-for-good).
+    Ansible could not look at a node or a server of TimeLock, or `kubectl` at a workload. `No start of json char found`
+    means a broken Python. Take a node out only if it is [gone for good](runbook.md#a-node-is-gone-for-good).
   node-unhealthy-before: |
     A node is down, still starting, or not healthy, and its migration has not begun. A node that does not run cannot be
     proved gone later. If it has its old configuration, and the store is invalidated, it cannot become healthy: stop it,

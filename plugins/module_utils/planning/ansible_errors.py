@@ -9,6 +9,8 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
+from ..refusal import Refusal
+
 _CAUSES = (
     (r"is undefined|has no attribute", "Define that variable in the inventory, or correct its name."),
     (
@@ -46,6 +48,15 @@ _MEND = "Fix what it says, on the host or in the inventory. Leave the node in it
 
 
 AGAIN = "Then run the playbook again."
+
+
+def unread_host(name: str, result: Mapping) -> Refusal:
+    """The refusal for a host whose first task has gone wrong with this ``result``."""
+    if result.get("code"):
+        return Refusal(result["code"], f"{name}: {result['found']}", result["do"])
+    said = result.get("msg", "no reason given").rstrip(".")
+    what = "cannot be reached" if result.get("unreachable") else "could not be looked at"
+    return Refusal("node-unreachable", f"{name} {what}: {said}.", advice_for(result))
 
 
 def advice_for(result: Mapping, then: str = "") -> str:

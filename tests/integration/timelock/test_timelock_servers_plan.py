@@ -9,7 +9,7 @@ import sys
 
 import yaml
 
-from lab import playbooks
+from lab import playbooks, ports
 from lab.timelock import package
 from support.fleet import Run
 
@@ -57,6 +57,14 @@ def test_servers_that_were_configured_and_have_lost_everything_else_are_not_foun
 def test_stores_of_a_lab_are_never_made_without_a_yes(tmp_path):
     run = look(tmp_path, timelock_server_lab_ca="false")
     assert not run.ok and run.codes == ["server-tls-missing"], run.tail
+
+
+def test_a_server_that_cannot_be_reached_is_named_and_no_other_one(tmp_path):
+    connection = "{{ 'ssh' if inventory_hostname == 'tl-2' else 'local' }}"
+    run = look(tmp_path, ansible_connection=connection, ansible_port=ports.free_port())
+    assert not run.ok and run.codes == ["node-unreachable"], run.tail
+    (found,) = run.said("Evaluate all servers together")
+    assert "tl-2 cannot be reached: " in found and "tl-1" not in found and "--limit" not in found
 
 
 def test_two_servers_are_no_cluster(tmp_path):

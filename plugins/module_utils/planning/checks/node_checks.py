@@ -11,7 +11,7 @@ from typing import Callable
 from ...bound import ACTIVE
 from ...node.files.hold import GIVE_BACK
 from ...refusal import Refusal
-from ..ansible_errors import advice_for
+from ..ansible_errors import unread_host
 from ..facts import EMBEDDED_MODES, HELD, MIGRATE, RENAME, REVERSE, TIMELOCK, Course, Node, Service, grouped
 from ..sessions.visibility import nodes_without_session, sessions_seen
 from .manual_migration import refuse_unseen_nodes
@@ -77,14 +77,9 @@ _WHICH_FILE = "Name the file that the service reads in atlasdb_config_path or at
 
 def _unread(node: Node) -> Refusal:
     """The refusal that explains why ``node`` was not inspected."""
-    facts = node.facts
-    if not facts:
+    if not node.facts:
         return Refusal("node-unreachable", f"{node.name} was not looked at: this run leaves it out.", _LIMIT)
-    if facts.get("code"):
-        return Refusal(facts["code"], f"{node.name}: {facts['found']}", facts["do"])
-    said = facts.get("msg", "no reason given").rstrip(".")
-    what = "cannot be reached" if facts.get("unreachable") else "could not be looked at"
-    return Refusal("node-unreachable", f"{node.name} {what}: {said}.", advice_for(facts))
+    return unread_host(node.name, node.facts)
 
 
 _LIMIT = "Run it with all nodes of the service: without --limit, or with the service's group there."
