@@ -4,7 +4,7 @@ STORE := postgres
 MANAGER :=
 ENTER := source tests/tools/environment.sh
 
-.PHONY: help setup demo test test-all test-long newest races chaos hidden bench benchback benchside benchplan benchkubernetes lint sanity units integration molecule docs model build clean
+.PHONY: help setup demo test test-all test-long newest races chaos hidden bench benchback benchside benchplan benchkubernetes lint sanity units integration molecule docs model release-data build clean
 
 help: ## what there is
 	@sed -n 's/^\([a-z-]*\):.* ## /\1\t/p' $(MAKEFILE_LIST) | expand -t 17
@@ -50,8 +50,8 @@ benchback: ## how long a rollback takes against a migration; writes docs/benchma
 benchside: ## side by side with slow nodes (ONLY=slow), against waves, and a night of fifty services; writes docs/benchmarks.md
 	@$(ENTER) test && $(WITH_FLEETS) bench.side_by_side $(if $(ONLY),--$(ONLY)-only) --table docs/benchmarks.md
 
-benchplan: ## the plan and one migration among 1, 100 and 1,000 services; writes docs/benchmarks.md
-	@$(ENTER) test && $(WITH_FLEETS) bench.plan --table docs/benchmarks.md
+benchplan: ## the plan and one migration among 1, 100 and 1,000 services
+	@$(ENTER) test && $(WITH_FLEETS) bench.plan
 
 benchkubernetes: ## a workload's outage, against scaling it to 0 and back by hand; writes docs/benchmarks.md
 	@$(ENTER) test && $(WITH_FLEETS) bench.kubernetes $(if $(COUNT),--count $(COUNT)) --table docs/benchmarks.md
@@ -73,6 +73,9 @@ lint sanity units integration molecule docs:
 
 model: ## the model of the handover, by spin; one line for each configuration and each guard
 	@$(ENTER) test && PYTHONPATH=tests/tools python -m checks.model
+
+release-data: ## what this version offers and leaves on machines, as data for the tests of later versions
+	@$(ENTER) test && $(WITH_FLEETS) releases.record
 
 build: ## the collection's tarball, in build/
 	@$(ENTER) demo && ansible-galaxy collection build --force --output-path build

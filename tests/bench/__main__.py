@@ -14,9 +14,9 @@ import sys
 from pathlib import Path
 
 from bench import ssh
-from bench.cases import CASES, describe, render
+from bench.cases import CASES, compare_with_budgets, describe, render
 from bench.rounds import Round, new_bench
-from bench.table import write_section
+from bench.table import tell
 
 
 def main() -> int:
@@ -44,10 +44,7 @@ def main() -> int:
     except RuntimeError as error:
         print(error, file=sys.stderr)
         return 1
-    whole = render(results, "ssh to loopback" if by_ssh else "local", load)
-    print(whole)
-    if options.table:
-        write_section(options.table, whole)
+    tell(render(results, "ssh to loopback" if by_ssh else "local", load), compare_with_budgets(results), options.table)
     return 0
 
 

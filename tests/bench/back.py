@@ -15,7 +15,7 @@ from pathlib import Path
 
 from bench import ssh
 from bench.rounds import Round, Shape, new_bench
-from bench.table import Budget, budgets, machine, percentile, write_section
+from bench.table import Budget, budgets, machine, percentile, tell
 
 LEAST = 5
 WAYS = {"checkout": "migrate", "reverse": "reverse"}
@@ -35,12 +35,9 @@ wait before they start, as long as the first column says, as a JVM does. Medians
 |---|---|---|---|---|---|
 {rows}
 
-{budgets}
-
 A rollback takes longer by a fixed time, which does not depend on the service. TimeLock does not say who uses a
 namespace, so `reverse.yml` [watches it](how-it-stays-safe.md#the-rollback) after the last node has stopped. Meanwhile
-it proves that all sessions are gone, and writes the nodes' configuration. The bound and the starts come after it. So
-the budget is met only where a migration takes at least five times as long as that fixed time.
+it proves that all sessions are gone, and writes the nodes' configuration. The bound and the starts come after it.
 
 - Machine: {machine}.
 - Load of the machine: {load}.
@@ -69,14 +66,11 @@ def main() -> int:
     whole = SECTION.format(
         short=SHORT.format(count=options.count) if options.count < LEAST else "",
         rows="\n".join(row(start, found) for start, found in results.items()),
-        budgets=budgets(*(_budget(start, found) for start, found in results.items())),
         machine=machine(),
         connection=f"local connections, since {without}" if without else "ssh to loopback",
         load=f"{load:.1f} at the beginning and {os.getloadavg()[0]:.1f} at the end",
     )
-    print(whole)
-    if options.table:
-        write_section(options.table, whole)
+    tell(whole, budgets(*(_budget(start, found) for start, found in results.items())), options.table)
     return 0
 
 

@@ -87,12 +87,6 @@ stops all nodes, starts one, and then the others. Both are watched from outside 
 - *window*: from the first node told to stop to the last node that serves again;
 - *overhead*: the window without the slowest stop, the first start, and the slowest of the other starts.
 {{remarks}}
-{{missed}}
-
-| case | | 0.3.0 | this version | budget | |
-|---|---|---|---|---|---|
-{{ratios}}
-
 Medians, in seconds:
 
 | case | rounds | | outage | window | overhead | whole run | processor |
@@ -101,11 +95,20 @@ Medians, in seconds:
 
 - *Ping* is one run of `ansible -m ping` on the same hosts.
 - *Processor* is that of Ansible, its workers, and the modules that they wait for on a local connection.
-- The plan's estimate is made from `atlasdb_restart_seconds`, which is one stop and one start.
 - Machine: {{machine}}.
 - Load of the machine: {{load}}.
 - Connection: {{connection}}, pipelining, {FORKS} forks. Ansible and the nodes' Python are as a user has them.
 - The observer asks a node that has been started every 20 ms whether it serves.
+"""
+
+BUDGETS = """\
+{missed}
+{remarks}
+| case | | 0.3.0 | this version | budget | |
+|---|---|---|---|---|---|
+{ratios}
+
+The plan's estimate is made from `atlasdb_restart_seconds`, which is one stop and one start.
 """
 
 SHORT = "\n**This was a short run.** It has fewer rounds than a measurement takes.\n"
@@ -126,19 +129,25 @@ def describe(case: str, played: Round) -> str:
 
 def render(results: Mapping[str, Sequence[Round]], connection: str, load: float) -> str:
     """The section; `load`: of the machine when the bench began."""
-    judged = [_judge(ratio, results[ratio.case]) for ratio in RATIOS if ratio.case in results]
     is_short = any(len(rounds) < CASES[case].rounds for case, rounds in results.items())
-    has_release = all(is_missed is not None for _row, is_missed in judged)
     return SECTION.format(
-        remarks=(SHORT if is_short else "") + ("" if has_release else NO_RELEASE),
-        missed=say_missed([is_missed for _row, is_missed in judged if is_missed is not None]),
-        ratios="\n".join(row for row, _is_missed in judged),
+        remarks=SHORT if is_short else "",
         seconds="\n".join(
             _seconds(case, name, rounds) for case, rounds in results.items() for name in PLAYED if name in rounds[0]
         ),
         load=f"{load:.1f} at the beginning and {os.getloadavg()[0]:.1f} at the end",
         connection=connection, machine=machine(),
     )  # fmt: skip
+
+
+def compare_with_budgets(results: Mapping[str, Sequence[Round]]) -> str:
+    judged = [_judge(ratio, results[ratio.case]) for ratio in RATIOS if ratio.case in results]
+    missed = [is_missed for _row, is_missed in judged if is_missed is not None]
+    return BUDGETS.format(
+        missed=say_missed(missed),
+        remarks="" if len(missed) == len(judged) else NO_RELEASE,
+        ratios="\n".join(row for row, _is_missed in judged),
+    )
 
 
 def _judge(ratio: Ratio, rounds: Sequence[Round]) -> tuple[str, bool | None]:

@@ -21,7 +21,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from bench.back import SHORT
-from bench.table import Budget, budgets, machine, percentile, write_section
+from bench.table import Budget, budgets, machine, percentile, tell
 from lab.hosts.image import NotAvailable
 from lab.kubernetes import programs
 from lab.kubernetes.cluster import Cluster, cluster_for_a_while, until
@@ -45,8 +45,6 @@ pod asks {rate} times a second. In seconds:
 | workload | rounds | by hand: p50 | largest | `migrate.yml`: p50 | largest |
 |---|---|---|---|---|---|
 {rows}
-
-{budgets}
 
 - Machine: {machine}.
 - Kubernetes {version}, whose one node is that machine, and the controller too.
@@ -75,12 +73,10 @@ def main() -> int:
     whole = SECTION.format(
         rate=RATE, short=SHORT.format(count=options.count) if options.count < LEAST else "",
         rows="\n".join(itertools.starmap(_row, results.items())),
-        budgets=budgets(*itertools.starmap(_budget, results.items())), machine=machine(), version=programs.VERSION,
+        machine=machine(), version=programs.VERSION,
         load=f"{load:.1f} at the beginning and {os.getloadavg()[0]:.1f} at the end",
     )  # fmt: skip
-    print(whole)
-    if options.table:
-        write_section(options.table, whole)
+    tell(whole, budgets(*itertools.starmap(_budget, results.items())), options.table)
     return 0
 
 

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What a large fleet costs: its plan, and the migration of one service while Ansible has all the others in memory.
 
-usage: python -m bench.plan [--services 1,100,1000] [--table FILE]
+usage: python -m bench.plan [--services 1,100,1000]
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from pathlib import Path
 from statistics import median
 
 from bench.side_by_side import AS_A_USER, NODES_PYTHON
-from bench.table import Budget, budgets, machine, write_section
+from bench.table import Budget, budgets, machine
 from lab.lab import Lab, services_named
 from lab.layout import DEFAULT_VERSION
 from lab.service import Service
@@ -113,7 +113,6 @@ def _budgets(medians: dict[int, list[float]]) -> str:
 def main() -> None:
     parser = argparse.ArgumentParser(prog="python -m bench.plan", description=__doc__.partition("\n")[0])
     parser.add_argument("--services", default="1,100,1000", help="sizes of the fleet (1,100,1000)")
-    parser.add_argument("--table", type=Path, help="the page whose section gets the results")
     options = parser.parse_args()
     load = os.getloadavg()[0]
     rows, medians = [], {}
@@ -126,10 +125,7 @@ def main() -> None:
             medians[count] = list(map(median, zip(*found, strict=True)))
             rows.append(cells.format(count, *medians[count]))
             print(rows[-1], flush=True)
-    whole = SECTION.format(rows="\n".join(rows), budgets=_budgets(medians), machine=machine(), load=load)
-    print(whole)
-    if options.table:
-        write_section(options.table, whole)
+    print(SECTION.format(rows="\n".join(rows), budgets=_budgets(medians), machine=machine(), load=load))
 
 
 if __name__ == "__main__":

@@ -17,7 +17,7 @@ from statistics import median
 from typing import NamedTuple
 
 from bench.rounds import slow_down
-from bench.table import Budget, budgets, machine, write_section
+from bench.table import Budget, budgets, machine, tell
 from lab.lab import Lab
 from support.fleet import Fleet, fleet, new_lab
 
@@ -36,16 +36,14 @@ AT_ONCE = 4
 SLOW = """\
 ## Side by side
 
-`make benchside` migrates {count} services of two nodes, under load, one after the other. Then it migrates as many,
-{at_once} at a time. A node takes {seconds:g} s to stop and {seconds:g} s to start. The second run's plan estimates its
-outages from the first run's report. `make benchside ONLY=slow` measures this section alone.
+`make benchside ONLY=slow` migrates {count} services of two nodes, under load, one after the other. Then it migrates as
+many, {at_once} at a time. A node takes {seconds:g} s to stop and {seconds:g} s to start.
+The second run's plan estimates its outages from the first run's report.
 
 | `timelock_side_by_side` | whole run, s | outage, median, s | longest, s | expected, s |
 |---|---|---|---|---|
 | 1 | {alone.whole:.0f} | {alone.usual:.1f} | {alone.longest:.1f} | |
 | {at_once} | {among.whole:.0f} | {among.usual:.1f} | {among.longest:.1f} | {expected:.1f} |
-
-{budgets}
 
 - Machine: {machine}. Local connections.
 """
@@ -90,20 +88,20 @@ class Measured(NamedTuple):
         return max(end["outage_seconds"] for end in self.ends)
 
 
-def with_slow_nodes(lab: Lab, folder: Path, count: int, seconds: float) -> str:
-    """The first section. Both fleets have one folder, so the second plan finds the report of the first run."""
+def with_slow_nodes(lab: Lab, folder: Path, count: int, seconds: float) -> tuple[str, str]:
+    """The section and its budgets. Both fleets have one folder, so the second plan finds the first run's report."""
     at_once = min(AT_ONCE, count)
     alone, among = (_migrate_slow(lab, folder, count, seconds, pace) for pace in (1, at_once))
     error = max(abs(end["expected_seconds"] / end["outage_seconds"] - 1) for end in among.ends)
-    return SLOW.format(
+    section = SLOW.format(
         count=count, seconds=seconds, at_once=at_once, alone=alone, among=among, machine=machine(),
         expected=median(end["expected_seconds"] for end in among.ends),
-        budgets=budgets(
-            Budget("whole run / that of one after the other", among.whole / alone.whole, 0.4, "{:.0%}"),
-            Budget("longest outage / median outage of a service alone", among.longest / alone.usual, 1.25),
-            Budget("largest error of the estimate / real outage", error, 1 / 3, "{:.0%}"),
-        ),
     )  # fmt: skip
+    return section, budgets(
+        Budget("whole run / that of one after the other", among.whole / alone.whole, 0.4, "{:.0%}"),
+        Budget("longest outage / median outage of a service alone", among.longest / alone.usual, 1.25),
+        Budget("largest error of the estimate / real outage", error, 1 / 3, "{:.0%}"),
+    )
 
 
 def _migrate_slow(lab: Lab, folder: Path, count: int, seconds: float, at_once: int) -> Measured:
@@ -182,7 +180,7 @@ def _outage(services: Fleet) -> float:
 
 
 def with_quick_nodes(lab: Lab, folder: Path) -> str:
-    """The second section."""
+    """Figures that are only printed."""
     paces, nights = [], []
     for number, (option, value) in enumerate(PACES):
         paces.append(at_a_pace(lab, folder / f"pace-{number}", option, value))
@@ -198,18 +196,12 @@ def main() -> None:
     parser.add_argument("--slow-only", action="store_true", help="only the comparison with slow nodes")
     parser.add_argument("--services", type=int, default=8, help="how many it has in each run (8)")
     parser.add_argument("--seconds", type=float, default=10, help="that a slow node takes to stop, and to start (10)")
-    parser.add_argument("--table", type=Path, help="the page whose sections get the results")
+    parser.add_argument("--table", type=Path, help="the page whose section gets the results")
     options = parser.parse_args()
-
-    def tell(section: str) -> None:
-        print(section, flush=True)
-        if options.table:
-            write_section(options.table, section)
-
     with tempfile.TemporaryDirectory(prefix="bench-") as name, new_lab(Path(name, "lab")) as lab:
-        tell(with_slow_nodes(lab, Path(name, "slow"), options.services, options.seconds))
+        tell(*with_slow_nodes(lab, Path(name, "slow"), options.services, options.seconds), options.table)
         if not options.slow_only:
-            tell(with_quick_nodes(lab, Path(name)))
+            print(with_quick_nodes(lab, Path(name)))
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Budgets, and how each bench writes its section of docs/benchmarks.md."""
+"""What a bench prints: its section of docs/benchmarks.md, and the budgets, which are not part of the page."""
 
 from __future__ import annotations
 
@@ -48,6 +48,13 @@ def percentile(values: Iterable[float], share: float) -> float:
     """By nearest rank."""
     ranked = sorted(values)
     return ranked[math.ceil(share * len(ranked)) - 1]
+
+
+def tell(section: str, judged: str, page: Path | None) -> None:
+    """Prints the section and its ``judged`` budgets, and writes the section alone to the page."""
+    print(section, judged, sep="\n", flush=True)
+    if page:
+        write_section(page, section)
 
 
 def write_section(page: Path, section: str) -> None:

@@ -7,10 +7,10 @@ from __future__ import annotations
 
 import pytest
 
-from bench.cases import render
+from bench.cases import compare_with_budgets
 from bench.observed import Figures, Timeline, figures
 from bench.rounds import Bench, Measured, Shape
-from bench.table import Budget, budgets, percentile, write_section
+from bench.table import Budget, budgets, percentile, tell
 from support.fleet import new_lab
 
 BUDGET = 2
@@ -36,11 +36,11 @@ def test_a_budget_that_follows_from_the_release_is_compared_only_where_that_was_
         return Measured(1, processor, Figures(1, 1, overhead, {}))
 
     played = {"ping": Measured(1, 4), "bare": run(1, 1), "checkout": run(24, 3)}
-    compared = render({"quick": [{**played, "release": run(20, 2)}]}, "local", 0)
+    compared = compare_with_budgets({"quick": [{**played, "release": run(20, 2)}]})
     assert "**Budgets missed: 1 of 2.**" in compared
     assert "the bare playbook's | 2.00 | 3.00 | 2.00 | **missed** |" in compared
     assert "ping of the three | 5.00 | 6.00 | 6.25 | met |" in compared
-    alone = render({"quick": [played]}, "local", 0)
+    alone = compare_with_budgets({"quick": [played]})
     assert "0.3.0 was not measured" in alone
     assert "ping of the three |  | 6.00 |  | not compared |" in alone
 
@@ -73,9 +73,10 @@ def test_a_bench_says_which_budgets_are_missed():
     assert budgets(met).startswith("Every budget is met.")
 
 
-def test_a_bench_writes_its_own_section_and_leaves_the_others(tmp_path):
+def test_a_bench_writes_its_own_section_and_leaves_the_others_and_only_prints_its_budgets(tmp_path, capsys):
     page = tmp_path / "benchmarks.md"
     page.write_text("# Benchmarks\n\n## One\n\nold\n\n## Two\n\nstays\n")
-    write_section(page, "## One\n\nnew\n")
-    write_section(page, "## Two\n\nnew as well\n")
+    tell("## One\n\nnew\n", "Every budget is met.", page)
+    tell("## Two\n\nnew as well\n", "Every budget is met.", page)
+    assert capsys.readouterr().out.count("Every budget is met.") == 2
     assert page.read_text() == "# Benchmarks\n\n## One\n\nnew\n\n## Two\n\nnew as well\n"
