@@ -337,9 +337,9 @@ releases:
       - rehearse - the new playbook takes a service through a migration up to its
         point of no return, and puts it back. The plan uses the measured outage.
       minor_changes:
-      - A run packs one module for the nodes instead of four.
       - A configuration may have 4 MiB, a plan file 64 MiB, and a journal 256 MiB.
         A larger file is not read.
+      - A run packs one module for the nodes instead of four.
       - Each procedure has one task file that lists its steps, such as ``roles/timelock/tasks/migrate.yml``.
         Modules and filters that only the roles need say so in their documentation.
       - Messages use one word for one thing, such as *rollback* and *store*, and say
@@ -402,11 +402,11 @@ releases:
       - description: For the roles only. Why a playbook makes no plan
         name: call_refusal
         namespace: null
-      - description: For the roles only. The plan as a run prints it
-        name: plan_lines
-        namespace: null
       - description: For the roles only. The playbook of a run
         name: called_as
+        namespace: null
+      - description: For the roles only. The plan as a run prints it
+        name: plan_lines
         namespace: null
       - description: For the roles only. The message for a mistake that a task has
           found
@@ -419,3 +419,197 @@ releases:
         name: service_ways
         namespace: null
     release_date: '2026-12-26'
+  0.4.0:
+    changes:
+      breaking_changes:
+      - A run waits ``timelock_steady_seconds`` (30) after its first wave and at its
+        end, and fails if a node has not stayed up. The service is up meanwhile. With
+        0 it only reads the nodes again.
+      - Name every pooler of a database in ``timelock_kvs_poolers``, also one that
+        no node uses.
+      - Programs that read the JSON of ``status.yml`` find a playbook in ``do`` only
+        if the plan accepts it, and otherwise ``see CODE``.
+      - Run ``status.yml`` once, since 0.3.0 may have ended with 0 although nodes
+        died just after their start.
+      - Set ``timelock_server_admin_address`` to close the admin port of existing
+        TimeLock servers to other hosts.
+      bugfixes:
+      - A PKCS12 store with bytes after its end, such as a line break, is accepted.
+        For a trust store from ``openssl pkcs12 -export -nokeys``, the plan says that
+        it lacks Java's trust attribute, and what to type.
+      - A failed start under supervisord without ``redirect_stderr`` had no cause.
+        It now has the end of standard error.
+      - A private key in a PEM trust store and a PEM key that is not RSA are refused,
+        where they gave a warning. So is a ``keyStorePassword`` for a PEM key store,
+        from AtlasDB 0.905.0 on. The client does not start with any of them.
+      - A service stayed down if a unit ran ``docker compose up`` and its stop removed
+        the container. The unit is now stopped and started.
+      - An immutable file, a read-only mount, a command that cannot be run and a port
+        that is taken each have their own remedy.
+      - On a host with glibc before 2.34, such as RHEL 8, TimeLock's names did not
+        resolve for a service in a container. They are now resolved by the container's
+        hosts file and DNS servers, whatever the host's C library. So is the store's
+        name when a node tries the new login of a fence.
+      - The controller accepts the certificates of TimeLock and Cassandra that Java
+        accepts, also on Python 3.13 and later. The authority in ``ca_path`` may lack
+        ``keyUsage``, be an intermediate, or have expired; SHA-1 and RSA of 1024 bits
+        are accepted under it.
+      - The plan refuses a trust store or key store that the client cannot load, and
+        names the cause. It passed a PEM key with CRLF, a certificate that stood twice
+        in a key store, a byte order mark, certificates joined without a line break,
+        a damaged certificate, and a cipher that Java lacks, and the first node then
+        did not start.
+      - '``atlasdb_manager_user`` was refused on RHEL 7, whose ``setpriv`` lacks ``--init-groups``.'
+      - all playbooks - ``--start-at-task``, and ``--limit`` with a host that has
+        the name of its group, get a remedy that fits.
+      - all playbooks - one failed SSH connection could leave a service down. Each
+        call of a node is now repeated three times, unless you have set Ansible's
+        own number of retries. A host that falls silent is called lost after 75 s.
+      - client_config_info - a call outside of a role ended with an error of Python
+        if the node had a hook.
+      - hooks and ``atlasdb_config_template`` had no facts. They are gathered at the
+        plan, for nodes that have either.
+      - migrate - a template that gives another text each time, as with ``template_run_date``,
+        was always refused as ``plan-stale``. It is rendered once for a run, and its
+        comments do not make a plan file stale.
+      - migrate - behind a PgBouncer with ``application_name_add_host``, the run took
+        its own session for a stranger's, and no entry of ``timelock_ignore_sessions``
+        matched.
+      - node_offline, node_online - a watchdog or supervisor that restarts a held
+        node was taken for a slow stop, or for a process of the old configuration.
+        Its processes are now ended, and the warning or refusal says to pause it.
+      - node_online - a failed start quoted older lines of a log that was full, cut,
+        rotated or only touched. It now names a full disk, and begins with the most
+        telling line.
+      - plan - a hook with an undefined variable or a broken template failed in the
+        outage. It is refused before the stop.
+      - plan - a store that turns the connection down gets the remedy of its reason,
+        such as a connection limit, a disabled login, a server that is starting, or
+        a password that ends in a line break.
+      - plan - the table said ``migrate`` although the fleet as a whole was refused.
+      - plan - warns if ``timelock_report_dir`` cannot be written.
+      - plan, status - with ``display_ok_hosts = false`` no table was printed. The
+        tables are now plain lines, whatever that setting says.
+      - rehearse - a rolling rehearsal was said to cause no outage. Requests stall
+        for an election when the leader stops.
+      - reverse - one node that did not start could keep the whole service down. All
+        nodes are now started together.
+      - reverse, rehearse - nodes whose quorum is larger than Ansible's forks waited
+        for each other until the start timed out.
+      - reverse, rename_namespace - a service whose nodes were down was refused (``node-unhealthy-before``).
+        So was a run that was to go on with such nodes, and the end of a rehearsal.
+      - side by side, a service could hang for ever as it began, on a lock that a
+        callback held for another service.
+      - timelock_info - with a short timeout, ``timelock-many-leaders`` could leave
+        out a server, or be missed.
+      - timelock_info, timelock_fast_forward - a request was given up after 5 s and
+        a handshake after 2 s, however long the timeout was. Both now grow with a
+        timeout above 30 s.
+      - timelock_servers - calls during the first election, the rolling restart and
+        the proof gave up after 30 s, whatever ``timelock_server_start_timeout`` said.
+      - timelock_servers - if one server could not be reached, the run said that ``--limit``
+        leaves out all of them. It now names that server, and the cause.
+      - timelock_servers - no run could start the servers of an unfinished bootstrap
+        once several of them were down, since they still had ``is-new-service`` switched
+        on.
+      major_changes:
+      - A Deployment or a StatefulSet on Kubernetes is planned, rehearsed, migrated
+        and rolled back, with ``atlasdb_service_manager`` set to ``kubernetes``. The
+        controller needs only ``kubectl``. The run leaves its change as a patch for
+        the chart.
+      minor_changes:
+      - A failed run ends with the state of each failed service, the cause, and a
+        command that the plan accepts. ``status`` names the same one, and a second
+        one for a cause that cannot be fixed.
+      - Docker's own engine is supported with compose, also under a unit or a program
+        of supervisord. The plan refuses a unit that does not show which container
+        is the service, and one whose stop would end a database in another container.
+      - The variable ``timelock_steady_seconds`` (30) says how long nodes must have
+        served. A run waits for that after its first wave, and at its end.
+      - The variable ``timelock_store_timeout`` (60) says how long a step waits for
+        a store that is away.
+      - all playbooks - a service with more nodes than Ansible has forks is down for
+        one stop and one start. All nodes are told before any is waited for.
+      - migrate - if TimeLock goes away before any node was on it, the run rolls back
+        without it.
+      - migrate, rename_namespace - the quiet period of an automatic rollback passes
+        during the failed start, unless somebody takes a timestamp meanwhile.
+      - node_info - the option ``log_path``, and the results ``cause``, ``seen_before``
+        and ``restarted_while_held``. ``epoch`` has the ``playbook`` of the run that
+        held the node.
+      - node_offline - a node that is down with the file that a run put back is proved
+        gone with what that run saw of it.
+      - node_offline, node_online - the option ``wait``. With ``false`` the node does
+        the work in the background.
+      - node_online - a node that has gone down since a run started it comes back
+        with its user, limits and environment. The variables that may be secrets are
+        kept for that in ``/run`` (``/dev/shm`` without root), until a reboot.
+      - plan - a PostgreSQL that withholds the functions of its WAL, its identifier,
+        or its views of replication and locks is migrated. Plan and report say what
+        was not seen.
+      - plan - a client of AtlasDB 0.1140.0 or later gets a warning if TimeLock's
+        package is older than 0.1606.0.
+      - rehearse - a rolling rehearsal stops the leader last, so that requests stall
+        for one election only. For that ``client_config_info`` has the option ``ask_leader``,
+        and ``node_info`` the option ``local_server``.
+      - rename_namespace - if the first node does not come to serve, the run renames
+        the service back.
+      - timelock_info, timelock_fast_forward - a refusal has the remedy for its cause,
+        such as a name, a route, a closed port, a proxy, each fault of a certificate,
+        or slow answers, for which it names ``timelock_timeout``. Each of the ``nodes``
+        has it as ``do``.
+      - timelock_servers - a bootstrap that fails says what each server is left with,
+        and that a second run finishes it (``server-bootstrap-unfinished``).
+      - timelock_servers - the admin port of a new server listens on loopback. A configured
+        server keeps what it has, with a warning if other hosts can reach it. ``timelock_server_admin_address``
+        chooses the address.
+      release_summary: Every run ends by reading the service again, and says what
+        is so and which command leads on. Services may run on Kubernetes. A service
+        is down for one stop and one start, however many nodes it has. Records in
+        stores and on nodes keep their format. ``docs/upgrades.md`` has all steps.
+      security_fixes:
+      - A failed run called a node ``held, and down`` that somebody had given its
+        old file and started. It also called a rollback failed whose node a watchdog
+        had started, and that served.
+      - A run said ``migrated`` and ended with 0 although nodes had died just after
+        their start. Every run now ends by reading nodes, store and TimeLock again,
+        and fails unless each node has stayed up.
+      - After an automatic rollback a run said that the service serves as before,
+        while a subscriber of its store had stopped. The plan and the last lines now
+        have the statements that the subscriber needs.
+      - PgBouncer's list missed an idle client whose login had been slow, if its database
+        came from the fallback entry (``*``). Such a client is now found.
+      - migrate - a forgotten node behind a pooler that no other node uses went unnoticed
+        while that pooler had no session, and timestamps went back. Each pooler in
+        ``timelock_kvs_poolers``, and on the hosts of ``postgres_poolers``, is now
+        asked. Plan and report say what only a fence covers.
+      - plan - on hosts with two Cassandra clusters, the CQL port could be that of
+        the other cluster. It is now compared with the Thrift port that the service
+        uses.
+      - status - a migrated service with a node that is down had ``nothing`` to do.
+        The node, the cause and the command that starts it are now named.
+    fragments:
+    - ansible.yml
+    - containers.yml
+    - endings.yml
+    - kubernetes.yml
+    - nodes.yml
+    - release.yml
+    - stores-as-java-reads-them.yml
+    - stores.yml
+    - timelock-servers.yml
+    - wide-services.yml
+    modules:
+    - description: For the roles only. Gather the facts of a node that has a hook
+        or a template
+      name: node_facts
+      namespace: ''
+    - description: For the roles only. Show lines to the operator
+      name: say
+      namespace: ''
+    plugins:
+      filter:
+      - description: For the roles only. Which nodes a run reads at its end, and when
+        name: last_reading
+        namespace: null
+    release_date: '2026-12-27'
