@@ -78,7 +78,8 @@ def test_runs_killed_past_each_effect_on_each_store_end_like_one_that_nobody_kil
         on_postgres = Fleet(lab, tmp_path / "on_postgres", killed.services[:1])
         on_postgres.set(timelock_session_wait=LONG)
         for effect in usual_effects(STEPS):
-            kill_past(on_postgres if effect.module in OFF_THE_STORE else killed, "migrate.yml", effect)
+            resumed = effect._replace(step=kills.when_resumed(effect.step))
+            kill_past(on_postgres if effect.module in OFF_THE_STORE else killed, "migrate.yml", resumed)
         killed.migrate()
         killed.assert_migrated()
         assert killed.migrate().changed == {}

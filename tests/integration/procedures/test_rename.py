@@ -18,7 +18,7 @@ from lab.callback.breakpoints import moment_of
 from lab.lab import Lab
 from lab.service import Service
 from support.fleet import RENAME_STEPS, Fleet, fleet, lab
-from support.kills import kill_around_giving_up, kill_at, moments_of
+from support.kills import kill_around_giving_up, kill_at, moments_of, when_resumed
 
 __all__ = ["lab"]
 
@@ -107,7 +107,7 @@ def test_renames_killed_past_each_effect_leave_what_the_next_one_finishes(lab, t
     with _migrated(lab, tmp_path) as (services, service):
         new = f"{service.name}_shop"
         services.set(timelock_quiet_seconds=1, timelock_rename_to=new)
-        for moment in moments_of(RENAME_STEPS):
+        for moment in map(when_resumed, moments_of(RENAME_STEPS)):
             kill_at(services, "rename_namespace.yml", moment)
             if moment.startswith("after-fast_forward"):
                 # No node runs that would call TimeLock.

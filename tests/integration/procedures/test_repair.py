@@ -14,7 +14,7 @@ from lab import by_hand
 from lab.service import Service
 from support.cassandra_here import require
 from support.fleet import CASSANDRA, POSTGRES, STEPS, Fleet, fleet, lab
-from support.kills import kill_at, moments_of
+from support.kills import kill_at, moments_of, when_resumed
 from support.module_calls import call
 
 __all__ = ["lab"]
@@ -159,7 +159,7 @@ def test_repairs_killed_after_each_effect_one_after_the_other_leave_what_the_nex
     with fleet(lab, tmp_path, 2, stores=(BY_HAND[half],)) as services:
         (service,) = services.services
         half(services, service)
-        for moment in moments_of(STEPS):
+        for moment in map(when_resumed, moments_of(STEPS)):
             kill_at(services, "repair.yml", moment, *ACCEPTED)
             if moment.startswith("after-report"):
                 continue  # it had ended

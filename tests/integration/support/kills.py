@@ -209,6 +209,11 @@ def moments_of(steps: list[str]) -> list[str]:
     return found
 
 
+def when_resumed(step_or_moment: str) -> str:
+    """After a kill past the first node's start, the next run starts all other nodes in that same step."""
+    return step_or_moment.replace("restart_others", "restart_first")
+
+
 def kill_at(
     services: Fleet,
     playbook: str,
@@ -290,7 +295,7 @@ def kill_around_the_fence(
 
     fence()
     for effect in effects_from_the_fence_on(STEPS):
-        kill_past(services, "migrate.yml", effect)
+        kill_past(services, "migrate.yml", effect._replace(step=when_resumed(effect.step)))
     services.migrate()
     services.assert_migrated()
     assert is_shut_out()
