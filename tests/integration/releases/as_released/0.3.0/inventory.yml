@@ -17,7 +17,7 @@ all:
     atlasdb_services:
       children:
         orders:
-          hosts: {orders-1: , orders-2: }
+          hosts: {orders-1: {}, orders-2: {}}
           vars:
             atlasdb_service_name: orders
             atlasdb_service_manager: sls
@@ -25,7 +25,7 @@ all:
             atlasdb_log_path: "{{ home }}/var/log"
             timelock_start_together: true
         users:
-          hosts: {users-1: }
+          hosts: {users-1: {}}
           vars:
             atlasdb_service_name: users
             atlasdb_version: 0.905.0

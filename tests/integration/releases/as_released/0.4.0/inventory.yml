@@ -19,14 +19,14 @@ all:
     atlasdb_services:
       children:
         orders:
-          hosts: {orders-1: , orders-2: }
+          hosts: {orders-1: {}, orders-2: {}}
           vars:
             atlasdb_service_name: orders
             atlasdb_service_manager: sls
             atlasdb_service_unit: "{{ home }}"
             atlasdb_after_start_tasks: "{{ lab.tasks }}/join.yml"
         users:
-          hosts: {users-1: }
+          hosts: {users-1: {}}
           vars:
             atlasdb_service_name: users
             atlasdb_version: 0.905.0
