@@ -27,6 +27,7 @@ MARGIN = 10_000_000
 CYCLES = 3
 
 LOOKING = "Refuse while somebody uses the store, or takes timestamps of TimeLock"
+STARTED = moment_of("before", "reverse_start_others", "Refuse to call it done unless every node serves")
 
 PROOF_SECONDS = 30
 """More than it takes from a proof until what it is for."""
@@ -163,13 +164,12 @@ def test_a_way_back_whose_nodes_were_long_in_stopping_and_in_starting_proves_aga
     first one serves before it opens the store.
     """
     stopped = moment_of("before", "quiet_stop", LOOKING)
-    started = moment_of("before", "reverse_start_others", "Refuse to call it done unless every node serves")
     with fleet(lab, tmp_path, 2) as services, contextlib.ExitStack() as ending:
         services.set(timelock_max_proof_age=PROOF_SECONDS, timelock_quiet_seconds=1)
         services.migrate()
-        run = services.begin("reverse.yml", breakpoints=(stopped, started))
+        run = services.begin("reverse.yml", breakpoints=(stopped, STARTED))
         ending.callback(run.kill)
-        for moment in (stopped, started):
+        for moment in (stopped, STARTED):
             run.wait_at(moment)
             time.sleep(PROOF_SECONDS)
             run.go_on(moment)
@@ -177,6 +177,19 @@ def test_a_way_back_whose_nodes_were_long_in_stopping_and_in_starting_proves_aga
         services.assert_as_before()
         (end,) = [service["end"] for service in services.report()[0]["services"].values()]
         assert end["outage_seconds"] > PROOF_SECONDS
+
+
+@pytest.mark.long("kills")
+@pytest.mark.kills_at("Switch the configuration, start the node, and prove that it serves")
+def test_a_way_back_that_is_killed_when_it_has_seen_again_that_the_nodes_serve_is_finished_by_the_next(lab, tmp_path):
+    seen_again = moment_of("before", "reverse_start_others", "Refuse to call it done unless every node serves still")
+    with fleet(lab, tmp_path, 2) as services:
+        services.set(timelock_max_proof_age=PROOF_SECONDS, timelock_quiet_seconds=1)
+        services.migrate()
+        kill_at(services, "reverse.yml", seen_again, meanwhile={STARTED: lambda: time.sleep(PROOF_SECONDS)})
+        run = services.play("reverse.yml")
+        assert run.ok, run.tail
+        services.assert_as_before()
 
 
 @pytest.mark.long("faults")

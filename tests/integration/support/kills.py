@@ -48,6 +48,7 @@ RARE = {
     ("own_migration", "Hold and stop the node, and prove it offline"),
     ("own_migration", "Shut out the old login, and end its sessions"),
     ("quiet_stop", "Shut out the old login, and end its sessions"),
+    ("reverse_start_others", "Switch the configuration, start the node, and prove that it serves"),
     # Where somebody uses TimeLock at that very moment.
     ("reverse_restore", "Read it back, and raise it where TimeLock has come near to it meanwhile"),
     # Where nobody knows whether the store is invalidated.
