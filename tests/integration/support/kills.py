@@ -204,9 +204,7 @@ def moments_of(steps: list[str]) -> list[str]:
     """After each usual effect, which is before the next too, and at the end of a step that has none."""
     found = []
     for step in steps:
-        own = [effect for effect in effects(steps) if effect.step == step]
-        found += [effect.moment("after") for effect in usual_effects([step])]
-        found += [] if own else [f"end-{step}"]
+        found += [effect.moment("after") for effect in usual_effects([step])] or [f"end-{step}"]
     return found
 
 
