@@ -115,6 +115,15 @@ def test_what_the_release_offered_is_there(version, kind):
     assert missing(RELEASED[version][kind], json.loads(json.dumps(offered(ROOT)))[kind], kind) == []
 
 
+def test_every_release_of_the_changelog_has_its_test_data():
+    """The tests find the data by their names, so a file that is gone would only take its tests along."""
+    versions = set(yaml.safe_load((ROOT / "changelogs/changelog.yaml").read_text(encoding="utf-8"))["releases"])
+    folder = ROOT / "tests/integration/releases"
+    assert set(RELEASED) == versions
+    assert {path.stem.removeprefix("left-by-") for path in folder.glob("left-by-*.json")} == versions
+    assert {path.name for path in (folder / "as_released").iterdir()} == versions
+
+
 def test_what_is_taken_away_is_noticed():
     before = {"options": {"a": {"choices": ["x", "y"], "required": False}}}
     now = {"options": {"a": {"choices": ["x"], "required": True}, "b": {"required": True}}}
