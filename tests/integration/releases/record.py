@@ -20,6 +20,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes import
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server import record
 
 from lab import by_hand, playbooks
+from lab.callback.breakpoints import moment_of
 from lab.service import Node, Service
 from releases.test_left_by_the_release import SERVER_FILE, identity_of, placeholders_of
 from support.fleet import Fleet, dump, fleet, new_lab
@@ -32,7 +33,7 @@ NODES = {
     "migrated": 1, "taken_back": 1, "held": 1, "invalidated": 1, "planned": 1, "held_in_a_rehearsal": 1,
     "held_for_a_list": 2,
 }  # fmt: skip
-FIRST_NODE_STOPPED = "past-node_by_node-Hold-and-stop-the-node-and-prove-it-offline"
+FIRST_NODE_STOPPED = moment_of("past", "node_by_node", "Hold and stop the node, and prove it offline")
 BY_KEY = ("uid", "gid", "host", "user", "boot_id", "pid_namespace", "database_oid", "table_oid")
 """Placeholders whose values are so short or common that they are known only by their key in JSON."""
 NOT_KEPT = ("run_id", "pid", "start", "since", "position", "port")
