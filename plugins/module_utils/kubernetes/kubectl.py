@@ -8,14 +8,19 @@ from __future__ import annotations
 
 import json
 import re
-import subprocess
 from collections.abc import Sequence
-from typing import Any, Dict
+from typing import Any, Callable, Dict, List
 
+from ..node.commands.program import Answer
 from ..refusal import Refusal
 
 Object = Dict[str, Any]
 """An object of the API, as JSON gives it."""
+Runner = Callable[[List[str], str, float], Answer]
+"""Runs a command with a text as its standard input, for some seconds at most. Raises TimeoutError, or another OSError.
+
+The action provides it, since ansible-test forbids ``subprocess`` in ``module_utils``.
+"""
 
 FIELD_MANAGER = "atlasdb-timelock"
 _SECONDS = 30
@@ -45,10 +50,10 @@ class Kubectl:
     Every method raises Unsettled, or Refusal ``workload-denied`` or ``controller-requirements``.
     """
 
-    def __init__(self, context: str, namespace: str, check_mode: bool) -> None:
+    def __init__(self, context: str, namespace: str, check_mode: bool, runner: Runner) -> None:
         named = {"context": context, "namespace": namespace}
         self.command = ["kubectl", *(f"--{option}={value}" for option, value in named.items() if value)]
-        self._check_mode = check_mode
+        self._check_mode, self._runner = check_mode, runner
 
     def get(self, names: Sequence[str]) -> dict[str, Object]:
         """Those of the objects that exist. They are read in this order."""
@@ -103,18 +108,15 @@ class Kubectl:
     def _run(self, *arguments: str, given: Object | None = None) -> str:
         call = f"kubectl {' '.join(word for word in arguments if not word.startswith('-'))}"
         try:
-            ended = subprocess.run(
-                [*self.command, *arguments], input=json.dumps(given) if given else "", capture_output=True,
-                encoding="utf-8", errors="replace", timeout=_SECONDS, check=False,
-            )  # fmt: skip
+            answer = self._runner([*self.command, *arguments], json.dumps(given) if given else "", _SECONDS)
+        except TimeoutError:
+            raise Unsettled("node-unreachable", f"{call} has had no answer in {_SECONDS} s.", _REACH_IT) from None
         except OSError as error:
             found = f"kubectl cannot be run on the controller: {error.strerror}."
             raise Refusal("controller-requirements", found, "Install kubectl, in a folder of PATH.") from None
-        except subprocess.TimeoutExpired:
-            raise Unsettled("node-unreachable", f"{call} has had no answer in {_SECONDS} s.", _REACH_IT) from None
-        if ended.returncode:
-            raise _failure(call, ended.stderr, given)
-        return ended.stdout
+        if answer.status:
+            raise _failure(call, answer.words, given)
+        return answer.output
 
 
 def _failure(call: str, printed: str, given: Object | None) -> Refusal:

@@ -20,7 +20,7 @@ from ..node.files.disk import sha256
 from ..node.files.epoch import Run, is_new_run
 from ..node.files.names import is_hold
 from ..refusal import Refusal
-from .kubectl import Kubectl, Object
+from .kubectl import Kubectl, Object, Runner
 from .mounts import Key, container_with, keys_at, mounts
 from .notes import Files, Hold, Notes
 from .pods import HELD, Pod, is_gated
@@ -63,12 +63,12 @@ class Workload:
     runtime: Key | None
     notes: Notes
 
-    def __init__(self, settings: Settings, run: Run | None, check_mode: bool) -> None:
+    def __init__(self, settings: Settings, run: Run | None, check_mode: bool, runner: Runner) -> None:
         self.settings, self.name = settings, settings.unit.lower()
         if not _UNIT.fullmatch(self.name):
             found = f"atlasdb_service_unit is {settings.unit}, and neither deployment/NAME nor statefulset/NAME."
             raise Refusal("workload-unsupported", found, "Correct it. No other kind of workload can be moved.")
-        self.kubectl = Kubectl(settings.context, settings.namespace, check_mode)
+        self.kubectl = Kubectl(settings.context, settings.namespace, check_mode, runner)
         self.notes_name = f"secret/atlasdb-timelock-{self.name.replace('/', '-')}"
         self.began = self.read_at = time.monotonic()
         self.changed = False

@@ -18,7 +18,7 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from ..kubernetes import offline, online, switching
 from ..kubernetes.info import look
-from ..kubernetes.kubectl import Unsettled, WouldChange
+from ..kubernetes.kubectl import Runner, Unsettled, WouldChange
 from ..kubernetes.notes import Files
 from ..kubernetes.patch import patch_of
 from ..kubernetes.workload import Settings, Workload
@@ -46,8 +46,8 @@ _AWAY_SECONDS = 2.0
 Parameters = Mapping[str, Any]
 
 
-def on_kubernetes(module: str, arguments: Parameters, check_mode: bool) -> Result:
-    """The result of the node's ``module``."""
+def on_kubernetes(module: str, arguments: Parameters, check_mode: bool, runner: Runner) -> Result:
+    """The result of the node's ``module``. ``runner`` runs kubectl."""
     service = {key: value for key, value in arguments["service"].items() if key in _SERVICE and value is not None}
     options = {
         **import_module(f"{__package__}.{module}").ARGUMENT_SPEC,
@@ -60,7 +60,7 @@ def on_kubernetes(module: str, arguments: Parameters, check_mode: bool) -> Resul
     if not parameters.get("wait", True):  # The call that waits follows, and does it all.
         return {**result, "under_way": True}
     try:
-        _work(module, parameters, check_mode, result)
+        _work(module, parameters, check_mode, runner, result)
     except WouldChange:
         result["changed"] = True
     except Refusal as refusal:
@@ -68,11 +68,11 @@ def on_kubernetes(module: str, arguments: Parameters, check_mode: bool) -> Resul
     return result
 
 
-def _work(module: str, parameters: Parameters, check_mode: bool, result: Result) -> None:
+def _work(module: str, parameters: Parameters, check_mode: bool, runner: Runner, result: Result) -> None:
     paths = {key: parameters[key] for key in ("path", "runtime_path")}
     settings = Settings(service=parameters["service_name"], **paths, **parameters["service"])
     run = None if module == "node_info" else run_of(dict(parameters))
-    workload = Workload(settings, run, check_mode)
+    workload = Workload(settings, run, check_mode, runner)
 
     def attempt() -> None:
         workload.read()

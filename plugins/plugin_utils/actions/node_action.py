@@ -7,8 +7,10 @@
 from __future__ import annotations
 
 import secrets
+import subprocess
 from collections.abc import Mapping
 
+from ...module_utils.node.commands.program import Answer
 from ...module_utils.refusal import Refusal
 from ...modules.node_call import NODE_MODULES
 from ..supported_core import require_supported_core
@@ -27,7 +29,7 @@ class CallsNode(Reconnecting):
         if module in NODE_MODULES and is_workload(arguments):
             from ...module_utils.operations.on_kubernetes import on_kubernetes  # no host pays for this
 
-            return on_kubernetes(module, arguments, self._task.check_mode)
+            return on_kubernetes(module, arguments, self._task.check_mode, run_on_controller)
         return self._execute_module(**call_of(module, arguments), task_vars=task_vars)
 
 
@@ -62,6 +64,18 @@ def is_workload(arguments: Mapping) -> bool:
     """Whether the ``arguments`` of a node's module are for a workload of Kubernetes."""
     service = arguments.get("service")
     return isinstance(service, Mapping) and service.get("manager") == "kubernetes"
+
+
+def run_on_controller(command: list[str], standard_input: str, seconds: float) -> Answer:
+    """Run ``command`` in the operator's folder and environment. Raises TimeoutError, or OSError if it cannot be run."""
+    try:
+        ended = subprocess.run(
+            command, input=standard_input, capture_output=True, encoding="utf-8", errors="replace", timeout=seconds,
+            check=False,
+        )  # fmt: skip
+    except subprocess.TimeoutExpired:
+        raise TimeoutError from None
+    return Answer(ended.returncode, ended.stdout, ended.stderr)
 
 
 def call_of(module: str, arguments: dict) -> dict:

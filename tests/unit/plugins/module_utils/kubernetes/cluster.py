@@ -91,7 +91,7 @@ class Cluster:
                 if not pod["metadata"].get("finalizers"):
                     del self.objects[name_of(pod)]
 
-    def __call__(self, _context, _namespace, _check_mode):
+    def __call__(self, _context, _namespace, _check_mode, _runner):
         return self
 
     command = ("kubectl",)
@@ -144,9 +144,8 @@ class Run:
     def call(self, module, **more):
         paths = {"path": "/etc/o/install.yml", "runtime_path": "/etc/o/runtime.yml"}
         lock = {} if module == "node_info" else {**self.lock, "operator": "alice"}
-        return on_kubernetes(
-            module, {**paths, "service_name": "orders", "service": self.service, **lock, **more}, False
-        )
+        arguments = {**paths, "service_name": "orders", "service": self.service, **lock, **more}
+        return on_kubernetes(module, arguments, check_mode=False, runner=None)
 
     def info(self):
         return self.call("node_info")

@@ -9,11 +9,13 @@ from __future__ import annotations
 import os
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes import kubectl
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.kubectl import Kubectl, Unsettled, WouldChange
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.mounts import Key, keys_at, mounts
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.pods import HELD, Pod
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.java import options_in
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.node_action import run_on_controller
 
 
 @pytest.mark.parametrize(
@@ -124,7 +126,7 @@ def test_an_error_that_quotes_a_secret_is_told_without_it(tmp_path, monkeypatch,
     (tmp_path / "kubectl").chmod(0o700)
     monkeypatch.setenv("PATH", f"{tmp_path}{os.pathsep}{os.defpath}")
     with pytest.raises(Refusal) as raised:
-        Kubectl("", "shop", check_mode=False).patch(SECRET, {"data": {"install.yml": "hunter22"}})
+        Kubectl("", "shop", False, run_on_controller).patch(SECRET, {"data": {"install.yml": "hunter22"}})
     assert (raised.value.code, isinstance(raised.value, Unsettled)) == (code, is_repeated)
     assert "hunter22" not in f"{raised.value} {(tmp_path / 'line').read_text()}"
 
@@ -132,6 +134,15 @@ def test_an_error_that_quotes_a_secret_is_told_without_it(tmp_path, monkeypatch,
 def test_check_mode_writes_nothing_and_a_missing_kubectl_is_named(tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(tmp_path))
     with pytest.raises(WouldChange):
-        Kubectl("", "", check_mode=True).patch(SECRET, {})
+        Kubectl("", "", check_mode=True, runner=run_on_controller).patch(SECRET, {})
     with pytest.raises(Refusal, match="controller-requirements.*Install kubectl"):
-        Kubectl("", "", check_mode=True).get(["secret/o"])
+        Kubectl("", "", check_mode=True, runner=run_on_controller).get(["secret/o"])
+
+
+def test_a_write_that_kubectl_never_answers_is_of_unknown_fate(tmp_path, monkeypatch):
+    (tmp_path / "kubectl").write_text("#!/bin/sh\nexec sleep 600\n")
+    (tmp_path / "kubectl").chmod(0o700)
+    monkeypatch.setenv("PATH", f"{tmp_path}{os.pathsep}{os.defpath}")
+    monkeypatch.setattr(kubectl, "_SECONDS", 0.1)
+    with pytest.raises(Unsettled, match="node-unreachable.*kubectl patch secret/o has had no answer"):
+        Kubectl("", "shop", False, run_on_controller).patch(SECRET, {})
