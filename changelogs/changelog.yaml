@@ -481,6 +481,8 @@ releases:
       - node_online - a failed start quoted older lines of a log that was full, cut,
         rotated or only touched. It now names a full disk, and begins with the most
         telling line.
+      - plan - a connection that a service closed while it was probed counted as another
+        process's, and the service could be refused (``proof-missing``).
       - plan - a hook with an undefined variable or a broken template failed in the
         outage. It is refused before the stop.
       - plan - a store that turns the connection down gets the remedy of its reason,

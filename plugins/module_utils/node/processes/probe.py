@@ -309,7 +309,9 @@ class Probe:
     def connected_others(self, look: Look) -> list[str]:
         """The remote ends of the outgoing connections in our network namespace that are not the service's."""
         table, own = look.table, self._own(look)
-        return sorted({found.remote for found in table.outgoing() if found.inode not in own})
+        others = {found for found in table.outgoing() if found.inode not in own}
+        # One that the service has closed since the table was read is no longer among its own.
+        return sorted({found.remote for found in others & set(self._sockets.table().established)}) if others else []
 
     def _own(self, look: Look) -> set[int]:
         return set().union(*(self._processes.sockets(pid) for pid in look.pids))

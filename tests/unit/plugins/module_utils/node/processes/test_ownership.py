@@ -18,6 +18,7 @@ from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.h
     OTHER,
     OWN,
     RUN,
+    SOCKETS,
     WRAPPER,
     host,
     refused,
@@ -43,6 +44,17 @@ def test_a_process_that_is_only_connected_or_works_there_must_be_the_one_that_th
     host.start(OWN, **{"has": (CONNECTED,)} if sign == "connection" else {"cwd": host.config.parent})
     assert host.proved() == host.proved([{"pid": OWN, "start": 99}]) == []
     assert host.proved([{"pid": OWN, "start": 100}]) == [OWN]
+
+
+def test_a_connection_that_the_service_closes_while_it_is_probed_is_not_another_processes(host):
+    host.start(OWN, has=(LISTENING, CONNECTED))
+    probe = host.node().probe
+    look = probe.look(None)
+    assert probe.describe(look)["connected"] == ["127.0.0.1:5432"]
+    (host.root / f"{OWN}/fd/4").unlink()
+    assert probe.connected_others(look) == ["127.0.0.1:5432"]
+    (host.root / "self/net/tcp").write_text(f"\n{SOCKETS[LISTENING]}")
+    assert probe.connected_others(look) == []
 
 
 def test_a_process_with_the_arguments_and_the_user_of_one_that_was_proved_at_the_last_hold_is_proved(host):
