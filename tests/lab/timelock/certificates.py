@@ -13,6 +13,8 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
 LIFETIME = datetime.timedelta(days=30)
+SLACK = datetime.timedelta(days=1)
+"""How far behind a clock may be, as some tests set it, and still accept a new certificate."""
 
 
 def make(addresses=("127.0.0.1",), names=("localhost",), lifetime=LIFETIME):
@@ -56,7 +58,7 @@ def _builder(subject, issuer, public_key, lifetime):
     return (
         x509.CertificateBuilder().subject_name(subject).issuer_name(issuer).public_key(public_key)
         .serial_number(x509.random_serial_number())
-        .not_valid_before(now - datetime.timedelta(minutes=5)).not_valid_after(now + lifetime))
+        .not_valid_before(now - SLACK).not_valid_after(now + lifetime))
 
 
 def _usage(signs_certificates):
