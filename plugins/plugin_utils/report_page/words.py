@@ -131,7 +131,7 @@ def _of_the_end(service: dict) -> list:
         back = f"The bound was made live at {grouped(end['restored_to'])}."
         return ["No node came to serve where it was to go.", back if end["restored_to"] else "It was renamed back."]
     if (end["failure"] or {}).get("step") in verdict.AFTER_THE_STEPS:
-        return ["All its steps were done, but the service has not stayed as they left it."]
+        return ["All its steps were done, but the last reading does not show the service as they left it."]
     if end["outcome"] not in where:
         return [f"The service is not {verdict.TO_BE.get(service['todo'], 'migrated')}."]
     started = sorted(_proved(end, "serving") - _found_serving(end))

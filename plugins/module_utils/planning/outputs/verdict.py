@@ -219,7 +219,7 @@ def _failed(
     elif end["outcome"] == NOT_BEGUN:
         result = "The run has not begun with it."
     elif (end["failure"] or {}).get("step") in AFTER_THE_STEPS:
-        result = f"It was {goal}, but has not stayed as the run left it."
+        result = f"It was {goal}, but the last reading does not show it as the run left it."
     else:
         result = f"It is not {goal}{': the run has taken it back' if end['turned_back'] else ''}."
     causes = [end["failure"]] if end["failure"] else [_told(one) for one in refusals[:1]]
