@@ -73,17 +73,16 @@ def test_a_node_that_is_held_and_lost_then_stays_held_and_the_other_one_serves_o
     assert (end.store, end.modes, end.held) == (INVALIDATED, ["timelock", None], [f"{name}-2"]), _words(story, name)
 
 
-def test_a_node_that_is_lost_once_it_serves_is_no_matter(story):
+def test_a_node_that_is_lost_once_it_serves_is_left_alone_and_is_not_said_to_serve(story):
     end = story.ends["report"]
     assert (end.store, end.modes, end.held) == (INVALIDATED, ["timelock", "timelock"], [])
-    assert "report: migrated" in _words(story, "report")
+    assert "node-lost: It is not known whether report-2 still serves" in _words(story, "report")
 
 
 def test_the_run_says_of_each_what_was_lost(story):
-    for name, step in SERVICES.items():
-        if step != "report":
-            words = _words(story, name)
-            assert f"{name}: failed" in words and f"{name}-2" in words, words
+    for name in SERVICES:
+        words = _words(story, name)
+        assert f"{name}: failed" in words and f"{name}-2" in words, words
 
 
 def test_the_next_run_ends_it_for_all_of_them_and_no_timestamp_went_back(story):
