@@ -20,11 +20,11 @@ class Part(NamedTuple):
 
 PARTS = {
     "faults": Part("rarer faults and refusals of each procedure, on PostgreSQL", 52),
-    "draws": Part("a procedure, a fault and a moment, drawn a hundred times", 50, is_one_file=True),
+    "draws": Part("a procedure, a fault and a moment, drawn a hundred times", 43, is_one_file=True),
     "kills": Part("a run killed at each effect of each procedure", 30),
-    "cassandra": Part("the procedures on Cassandra, its clusters and its other versions", 20),
-    "hosts": Part("every service manager, faults of booted hosts, TimeLock's servers", 35),
+    "cassandra": Part("the procedures on Cassandra, its clusters and its other versions", 22),
+    "hosts": Part("every service manager, faults of booted hosts, TimeLock's servers", 45),
     "kubernetes": Part("workloads in a real cluster: their shapes, Helm, faults, kills and refusals", 20),
-    "lab": Part("the lab itself: its nodes, stores, hosts and simulator", 6),
+    "lab": Part("the lab itself: its nodes, stores, hosts and simulator", 5),
     "pairs": Part("each pair of the options that change the course of a run", 18, is_one_file=True),
 }
