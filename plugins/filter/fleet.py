@@ -323,8 +323,10 @@ def expected_times(services: dict, batches: dict, folder: str, hostvars: Mapping
         for name, way in procedures_by_service(services, repair=False).items()
         if way == MIGRATE and _said(seen[services[name]["coordinator"]], "timelock_start_together")
     }
-    reports = earlier_reports(folder)
-    return expected.expected_times(services, batches, reports, restarts, datetime.fromisoformat(now()), together)
+    probes = {name: seen[plan["coordinator"]].get("atlasdb_look", {}).get("probe") for name, plan in services.items()}
+    workloads = {name: expected.Pods.of((probe or {}).get("workload") or {}) for name, probe in probes.items()}
+    reports, moment = earlier_reports(folder), datetime.fromisoformat(now())
+    return expected.expected_times(services, batches, reports, restarts, moment, together, workloads)
 
 
 def failed_services(facts, services, lost, wave=()):

@@ -14,7 +14,8 @@ from itertools import islice
 from statistics import median
 from typing import NamedTuple
 
-from ..facts import MIGRATE, MIGRATED, RENAME, RENAMED, REVERSE, REVERSED
+from ...run import journal
+from ..facts import MIGRATE, MIGRATED, RENAME, RENAMED, REVERSE, REVERSED, grouped
 from ..waves import processors
 
 _ENDS = {MIGRATE: MIGRATED, REVERSE: REVERSED, RENAME: RENAMED}
@@ -41,32 +42,114 @@ _PROCESSORS_OF_ONE = 1.7
 """The processors that the work for one service keeps busy, from the same page."""
 
 
+class _Kind(NamedTuple):
+    """What two runs must have in common, so that the one says how long the other takes."""
+
+    outcome: str
+    up: frozenset[bool | None]
+    """Whether all nodes serve before it, some, or none. A run waits longer for proofs of nodes that it never saw."""
+    migration: str | None
+    view: str | None
+    """How the store's clients are seen. Where they are not, a rollback waits until TimeLock is idle."""
+
+    @classmethod
+    def of(cls, plan: Mapping, outcome: str) -> _Kind:
+        migration = plan.get("migration") if outcome == MIGRATED else None
+        return cls(outcome, frozenset(plan.get("up", {}).values()), migration, (plan.get("view") or {}).get("kind"))
+
+
+class _Run(NamedTuple):
+    """What a service of so many nodes took, as if it had the controller for itself."""
+
+    nodes: int
+    times: _Times
+
+
+class Pods(NamedTuple):
+    """The pods of a workload: how many there are, how long one may take to end, and whether they start one by one."""
+
+    replicas: int = 1
+    stop_seconds: float = 0
+    starts_in_turn: bool = False
+
+    @classmethod
+    def of(cls, workload: Mapping) -> Pods:
+        return cls(**{key: workload[key] for key in cls._fields if workload.get(key)})
+
+
 def expected_times(
-    services: dict, batches: dict, reports: Iterable[dict], restarts: Mapping, now: datetime, together: Collection = ()
-) -> dict:
+    services: dict, batches: dict, reports: Iterable[dict], restarts: Mapping, now: datetime, together: Collection = (),
+    workloads: Mapping[str, Pods] | None = None,
+) -> dict:  # fmt: skip
     """``outage_seconds`` by service, ``run_seconds`` from the first step to the last, and the same in ``lines``.
 
     ``services`` are plans by name, ``batches`` their waves, and ``restarts`` the seconds that their restarts take. A
-    service's own last time counts first, then its rehearsal, then its restart, then the median of the others. Services
-    that share an outage get no estimate. Each time is brought from the number of services at a time with which it was
-    measured to the number of this run. ``together`` are the services whose nodes all start at once.
+    service's own last run of the same kind counts first, then its rehearsal, then its restart, then the median of the
+    others of that kind. Services that share an outage get no estimate. Each time is brought from the number of services
+    at a time with which it was measured to the number of this run. ``together`` are the services whose nodes all start
+    at once. ``workloads`` has the pods of the services on Kubernetes.
     """
     moving = {name: plan for name, plan in services.items() if plan["todo"] in _ENDS}
     side_by_side = batches["at_once"] > 1
-    known = {}
+    alone, assumed = {}, []
     if side_by_side or len(batches["sizes"]) == len(moving):
-        earlier = _earlier(reports, {_ENDS[one["todo"]] for one in moving.values()})
-        known = {**_by_restart(moving, restarts, together), **_by_rehearsal(moving, together), **earlier}
-    if not known:
+        alone, assumed = _estimates(moving, _earlier(reports), restarts, together, workloads or {})
+    if not alone:
         return {"outage_seconds": {}, "run_seconds": None, "lines": []}
-    usual = _Times(*(round(median(times), 1) for times in zip(*known.values())))
     waves = batches["sizes"] if side_by_side else [len(moving)]
     at_once = dict(zip(moving, (min(size, batches["at_once"]) for size in waves for _service in range(size))))
-    times = {name: _among(known.get(name, usual), at_once.get(name, 1)) for name in moving}
+    # A service of which nothing is known gets no estimate of its own, and still takes its time in the run.
+    usual = _median(alone.values())
+    times = {name: _among(alone.get(name, usual), at_once.get(name, 1)) for name in moving}
     queue = (own.whole for own in times.values())
     run = sum(_wave_seconds(islice(queue, size), batches["at_once"]) for size in waves)
-    outages = {name: own.outage for name, own in times.items()}
-    return {"outage_seconds": outages, "run_seconds": round(run, 1), "lines": _lines(outages, run, now)}
+    outages = {name: times[name].outage for name in alone}
+    return {"outage_seconds": outages, "run_seconds": round(run, 1), "lines": [*_lines(outages, run, now), *assumed]}
+
+
+def _estimates(
+    plans: dict, earlier: Mapping[tuple[str, _Kind], _Run], restarts: Mapping, together: Collection,
+    workloads: Mapping[str, Pods],
+) -> tuple[dict[str, _Times], list[str]]:  # fmt: skip
+    """The times of each service of which something is known, as if alone; and what is assumed of workloads."""
+    kinds = {name: _Kind.of(plan, _ENDS[plan["todo"]]) for name, plan in plans.items()}
+    measured = _by_rehearsal(plans, together)
+    for name, plan in plans.items():
+        if (last := earlier.get((name, kinds[name]))) and last.nodes == len(plan.get("up", ())):
+            measured[name] = last.times
+    known = {**_by_restart(plans, restarts, together), **measured}
+    others = [(kind, run.times) for (name, kind), run in earlier.items() if name not in plans]
+    alike = grouped([*others, *((kinds[name], own) for name, own in known.items())])
+    usual = {kind: _median(found) for kind, found in alike.items()}
+    times, assumed = {}, []
+    for name in plans:
+        own, pods = known.get(name) or usual.get(kinds[name]), workloads.get(name, Pods())
+        if name not in measured and (pods.stop_seconds or pods.starts_in_turn):
+            assumed.append(_assumed(name, pods, knows_start=own is not None))
+            own = _with_pods(own or _ADDED, pods)
+        if own:
+            times[name] = own
+    return times, assumed
+
+
+def _median(found: Iterable[_Times]) -> _Times:
+    return _Times(*(round(median(times), 1) for times in zip(*found)))
+
+
+def _with_pods(times: _Times, pods: Pods) -> _Times:
+    """The outage ends with the first pod that serves, and the run with the last."""
+    further = (pods.replicas - 1) * max(0.0, times.outage - _ADDED.outage) if pods.starts_in_turn else 0.0
+    return _Times(times.outage + pods.stop_seconds, times.whole + pods.stop_seconds + further)
+
+
+def _assumed(name: str, pods: Pods, knows_start: bool) -> str:
+    said = [f"Its pods may take {format_duration(pods.stop_seconds)} to end, and the estimate has all of that."]
+    said = said if pods.stop_seconds else []
+    if pods.starts_in_turn and pods.replicas > 1:
+        said.append(f"Its {pods.replicas} pods start one by one.")
+    if not knows_start:
+        said.append("The estimate lacks the time of a pod's start: rehearse.yml measures it.")
+    return " ".join([f"{name} was never timed.", *said])
 
 
 def seconds_of(steps: Iterable[dict]) -> float:
@@ -102,17 +185,20 @@ def _by_rehearsal(plans: dict, together: Collection) -> dict:
     return {name: own._replace(outage=last[name]["outage_seconds"] or own.outage) for name, own in times.items()}
 
 
-def _earlier(reports: Iterable[dict], outcomes: set) -> dict:
-    """The latest times of each service that ended with one of ``outcomes``, as if alone. Reports come oldest first."""
+def _earlier(reports: Iterable[dict]) -> dict[tuple[str, _Kind], _Run]:
+    """The latest run of each service and kind that went without a fault. Reports come oldest first."""
     known = {}
     for report in reports:
         at_once = _at_once(report["services"])
         for name, service in report["services"].items():
             end = service["end"]
             # The outage of a resumed run includes the time for which nobody ran it.
-            if not service.get("resuming") and end["outcome"] in outcomes and end["outage_seconds"] is not None:
+            if service.get("resuming") or end["outcome"] not in _ENDS.values() or end["outage_seconds"] is None:
+                continue
+            if not any(one["came"] in (journal.REFUSED, journal.UNKNOWN) for one in end.get("effects", ())):
                 measured = _Times(round(end["outage_seconds"], 1), seconds_of(end["steps"]))
-                known[name] = _alone(measured, at_once[name])
+                run = _Run(len(service.get("up", ())), _alone(measured, at_once[name]))
+                known[name, _Kind.of(service, end["outcome"])] = run
     return known
 
 
@@ -150,9 +236,8 @@ def _wave_seconds(services: Iterable[float], at_once: int) -> float:
 
 
 def _lines(outages: dict, run: float, now: datetime) -> list:
-    alike: dict = {}
-    for name in sorted(outages, key=outages.__getitem__, reverse=True):
-        alike.setdefault(format_duration(outages[name]), []).append(name)
+    longest_first = sorted(outages, key=outages.__getitem__, reverse=True)
+    alike = grouped((format_duration(outages[name]), name) for name in longest_first)
     end = now + timedelta(seconds=run)
     return [
         *(f"Expected outage: {duration} for {', '.join(names)}." for duration, names in alike.items()),

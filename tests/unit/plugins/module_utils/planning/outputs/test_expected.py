@@ -9,9 +9,10 @@ from __future__ import annotations
 from datetime import datetime
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.expected import expected_times
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.expected import Pods, expected_times
 
-SERVICES = {name: {"todo": "migrate", "nodes": ["one", "two", "three"]} for name in ("orders", "users", "sales")}
+UP = dict.fromkeys(("one", "two", "three"), True)
+SERVICES = {name: {"todo": "migrate", "nodes": [*UP], "up": UP} for name in ("orders", "users", "sales")}
 
 
 @pytest.fixture(autouse=True)
@@ -36,12 +37,12 @@ def report(outcome="migrated", together=False, **outages):
         for name, outage in outages.items()
     }
     ends = {name: {"outcome": outcome, "outage_seconds": outages[name], "steps": steps[name]} for name in outages}
-    return {"services": {name: {"end": end} for name, end in ends.items()}}
+    return {"services": {name: {**SERVICES[name], "end": end} for name, end in ends.items()}}
 
 
-def told(*reports, at_once=1, sizes=(1, 1, 1), together=(), **restarts):
+def told(*reports, at_once=1, sizes=(1, 1, 1), together=(), pods=None, **restarts):
     now = datetime.fromisoformat("2026-11-22T23:59:30+00:00")
-    return expected_times(SERVICES, {"at_once": at_once, "sizes": [*sizes]}, reports, restarts, now, together)
+    return expected_times(SERVICES, {"at_once": at_once, "sizes": [*sizes]}, reports, restarts, now, together, pods)
 
 
 def test_a_service_takes_what_it_took_last_and_one_that_never_moved_what_is_usual():
@@ -103,3 +104,39 @@ def test_nothing_is_expected_of_another_way_of_a_failure_or_of_services_that_sha
     nothing = {"outage_seconds": {}, "run_seconds": None, "lines": []}
     assert told(report("reversed", orders=4), report("failed", users=5)) == told() == nothing
     assert told(report(orders=4), sizes=[1, 2]) == nothing
+
+
+@pytest.mark.parametrize(
+    "otherwise",
+    [
+        {"up": dict.fromkeys(UP, False)},
+        {"up": {**UP, "two": False}},
+        {"up": {"one": True}},
+        {"migration": "automated"},
+        {"view": {"kind": "nodes"}},
+        {"resuming": True},
+    ],
+)
+def test_a_run_that_was_unlike_this_one_gives_no_estimate(otherwise):
+    unlike = report(orders=44)
+    unlike["services"]["orders"].update(otherwise)
+    assert told(unlike)["outage_seconds"] == {}
+    if len(otherwise.get("up", UP)) == len(UP):
+        assert set(told(report(orders=7), unlike)["outage_seconds"].values()) == {7}
+
+
+def test_nor_does_a_run_that_met_a_fault_on_its_way():
+    delayed = report(orders=44)
+    delayed["services"]["orders"]["end"]["effects"] = [{"came": "unknown"}, {"came": "changed"}]
+    assert told(report(orders=7), delayed)["outage_seconds"]["orders"] == 7
+
+
+def test_a_workload_that_was_never_timed_may_take_its_grace_period_and_one_start_for_each_pod():
+    pods = {"orders": Pods(3, 45, True)}
+    alone = told(pods=pods)
+    assert alone["outage_seconds"] == {"orders": 47}
+    assert all(words in alone["lines"][-1] for words in ("45 s to end", "3 pods start one by one", "lacks the time"))
+    plain, slow = told(orders=15), told(pods=pods, orders=15)
+    assert slow["outage_seconds"] == {**plain["outage_seconds"], "orders": 17 + 45}
+    assert slow["run_seconds"] == plain["run_seconds"] + 45 + 2 * 15
+    assert told(report(orders=9), pods=pods) == told(report(orders=9))
