@@ -115,6 +115,9 @@ def _stage(workload: Workload, _run: Run, parameters: Parameters, _result: Resul
 
 def _offline(workload: Workload, run: Run, parameters: Parameters, result: Result) -> None:
     state, planned = parameters["state"], {one["start"]: one["pid"] for one in parameters["planned"]}
+    switch = workload.notes.switch
+    if switch and (switch.run_id, switch.hold.epoch) == (run.run_id, run.epoch):
+        planned = {}  # this run has stopped them before, and has noted each whose end it did not see
     if state == "held":
         offline.hold(workload, run, planned)
         return
@@ -126,13 +129,14 @@ def _offline(workload: Workload, run: Run, parameters: Parameters, result: Resul
 
 
 def _online(workload: Workload, run: Run, parameters: Parameters, result: Result) -> None:
-    forward = parameters["state"] == "timelock"
+    forward, was_held = parameters["state"] == "timelock", workload.notes.hold is not None
     if forward:
         require_handover(parameters["handover"], run)
         switching.switch_in(workload, run, parameters["looked_at"] and Files(**parameters["looked_at"]))
     else:
         switching.put_back(workload, run, parameters["state"] == "kept")
     result.update(proof=None, proofs=[], started=result.get("started", False))
+    result["switched"] = result.get("switched") or was_held
     if forward and not parameters["start"]:
         result["proofs"] = [switching.prove_configured(workload)]
     elif parameters["start"] and (forward or switching.last_switch(workload) == PUT_BACK):

@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterator
 
 from ...refusal import Refusal
-from ..facts import MIGRATE, MOVES, NEW_LIST, RENAME, REVERSE, ROLLING, TIMELOCK, Course, Node, Service, asks_for_fence
+from ..facts import MIGRATE, MOVES, NEW_LIST, REVERSE, ROLLING, TIMELOCK, Course, Node, Service, asks_for_fence
 from .client_migration import AUTOMATED
 
 _UNSUPPORTED = "workload-unsupported"
@@ -26,7 +26,23 @@ def check_workloads(service: Service, course: Course) -> list[Refusal | str]:
     """Refusals for what cannot be done, or not be proved, on Kubernetes."""
     nodes = [node for node in service.read if node.workload] if course.todo in MOVES else []
     checks = (_procedure, _rollout, _proxy, _lost_pods, _leader_block)
-    return [finding for node in nodes for check in checks for finding in check(service, node)]
+    found = [finding for node in nodes for check in checks for finding in check(service, node)]
+    return [*found, *(_outage_by_list(service, node) for node in nodes if _stops_for_list(course, node))]
+
+
+def _stops_for_list(course: Course, node: Node) -> bool:
+    return course.todo == NEW_LIST and node.name in course.stop and node.process.listening_anywhere
+
+
+def _outage_by_list(service: Service, node: Node) -> str:
+    """Hosts take turns. The pods of a workload cannot, since they have one file."""
+    cost = "the service's other nodes serve meanwhile" if len(service.nodes) > 1 else "the service is down meanwhile"
+    return f"the new list costs {node.name} an outage: all pods of {node.workload['name']} restart together, and {cost}"
+
+
+def _is_left_by_a_run(service: Service) -> bool:
+    """A run that brings a new list is on record by that list alone."""
+    return service.record.unfinished or bool(service.request.direction == NEW_LIST and service.record.get("new_list"))
 
 
 def _procedure(service: Service, node: Node) -> Iterator[Refusal]:
@@ -34,8 +50,6 @@ def _procedure(service: Service, node: Node) -> Iterator[Refusal]:
     missing = (
         (node.config["shared"]["store"] != "relational", "A service on Cassandra", "Take it out of the inventory."),
         (request.rehearsal == ROLLING, "A rolling rehearsal", "Rehearse it without timelock_rehearse_rolling."),
-        (request.direction == NEW_LIST, "A new server list", "Change the list in its chart, and deploy that."),
-        (request.direction == RENAME, "A rename", "Leave the service in its namespace."),
         (
             request.direction == MIGRATE and request.migration == AUTOMATED,
             "The client's own migration",
@@ -49,7 +63,7 @@ def _procedure(service: Service, node: Node) -> Iterator[Refusal]:
 
 def _rollout(service: Service, node: Node) -> Iterator[Refusal]:
     """The start by a run, and an old file that has come back, leave rollouts that only a run can end."""
-    if node.workload["rollout"] and not (service.record.unfinished or node.was_switched_back):
+    if node.workload["rollout"] and not (_is_left_by_a_run(service) or node.was_switched_back):
         found = f"{node.name}: a rollout of {node.workload['name']} is under way: {node.workload['rollout']}."
         yield Refusal("workload-rollout", found)
 
@@ -68,7 +82,7 @@ def _lost_pods(service: Service, node: Node) -> Iterator[Refusal | str]:
     """Pods whose end no stop can be sure to see. A rollback lets the old login in again, so no fence helps there."""
     if service.request.direction == MIGRATE and asks_for_fence(service.store):
         return
-    if node.workload["ending"] and not service.record.unfinished:
+    if node.workload["ending"] and not _is_left_by_a_run(service):
         found = f"{node.name}: the deletion of {', '.join(node.workload['ending'])} has not ended."
         yield service.request.unless_accepted(Refusal("workload-rollout", found, _AWAIT_IT))
     if node.workload["lost"]:
