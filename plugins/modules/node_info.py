@@ -156,7 +156,7 @@ seen_before:
   version_added: 0.4.0
 cause:
   description:
-    - Why the node does not serve, without secrets. Null if it serves, or is held and down.
+    - Why the node does not serve, without secrets. Null if it serves, or is held and down with its ports free.
     - It has what was logged since a run last started the node. If no run did, it has the lines of the last hour.
   returned: success
   type: dict
@@ -199,6 +199,9 @@ process:
       C(suspended) lists the pids that a signal has stopped.
     - C(listening) lists the O(service.ports) on which any process listens, and C(listening_own) those on which the
       service listens. C(listening_anywhere) says whether the service listens on any port.
+    - C(port_holders) lists the other processes that have a port of the service, each with C(port), C(pid), C(command)
+      (without secrets) and C(is_stranger), which is true if it is proved to be no copy of the service. C(lost_ports)
+      lists the ports on which only such strangers listen.
     - C(sockets) lists the service's established TCP connections, each with C(local) and C(remote) as C(ip:port).
     - C(connected) lists the remote ends of the service's connections, as C(ip:port). C(connected_others) lists those of
       other processes. Both cover the host's own network namespace.
@@ -208,6 +211,26 @@ process:
     - The other keys are C(boot_id), C(likes), C(pid_files), and others that the collection keeps for itself.
   returned: success
   type: dict
+start_timeout:
+  description: O(service.start_timeout), to judge the age of the process by.
+  returned: success, on a host
+  type: int
+  version_added: 0.5.0
+coming:
+  description: Whether the service manager is about to start the service by itself, as between two crashes.
+  returned: success, on a host
+  type: bool
+  version_added: 0.5.0
+restarts:
+  description: How often the service manager has restarted the service by itself; null if that is not known.
+  returned: success, on a host
+  type: int
+  version_added: 0.5.0
+ended:
+  description: How the last process ended, such as C(was killed by SIGKILL); null if that is not known.
+  returned: success, on a host
+  type: str
+  version_added: 0.5.0
 clock:
   description: The node's time when it was looked at, in seconds since 1970.
   returned: success

@@ -26,6 +26,7 @@ from .files.names import Beside
 from .files.own_files import probe_own_files
 from .node import Node
 from .processes.java import java_options, routing_options
+from .processes.port_holders import describe_holders
 from .processes.probe import Look
 from .service import Service
 
@@ -45,6 +46,7 @@ def look(
         folders = [os.path.join(node.service.unit, "service", "lib")]
     process = node.probe.describe(seen)
     health = node.probe.health(seen)
+    holders, lost = node.probe.port_holders(seen), node.probe.lost_ports(seen)
     before = marker["seen"] if marker else (offline.kept_sight(node, seen) or {"seen": process})["seen"]
     paths = [beside.path for beside in (node.install, node.runtime) if beside is not None]
     return {
@@ -72,7 +74,13 @@ def look(
             "connected_others": node.probe.connected_others(seen),
             "older_than_file": node.probe.is_older(seen, disk.changed_at(node.install.path)),
             "started_at": node.probe.started_at(seen),
+            "port_holders": [one._asdict() for one in holders],
+            "lost_ports": lost,
         },
+        "start_timeout": node.service.start_timeout,
+        "coming": seen.state.coming,
+        "restarts": seen.state.restarts,
+        "ended": seen.state.ended or None,
         "clock": time.time(),
         "java_options": java_options(node.processes, seen.pids),
         "named_instead": named_instead(node.processes, seen.pids, paths),
@@ -81,7 +89,7 @@ def look(
         "manager_state": seen.state.words,
         **predict_stop(node, seen),
         "health": health,
-        "cause": None if marker and not seen.running else _cause(node, seen, process, health, log_path),
+        "cause": None if marker and not (seen.running or holders) else _cause(node, seen, process, health, log_path),
         **probe_own_files(node, seen, folders, required_files),
         "reach": _reach(node, seen, marker or record, timelock) if timelock else None,
         "python": platform.python_version(),
@@ -102,8 +110,10 @@ def _cause(node: Node, seen: Look, process: dict, health: dict | None, log_path:
     cause = Cause(node, log_path)
     cause.see(seen.pids)
     told = cause.tell(seen)
+    taken = describe_holders(node.probe.port_holders(seen))
+    what = f"{what}, and {taken}" if taken else what
     return {
-        "line": told.line or shorten(what),
+        "line": shorten(taken) or told.line or shorten(what),
         "evidence": f"{node.service.name} does not serve: {what}. {told.evidence}",
     }
 

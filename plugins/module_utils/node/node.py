@@ -56,7 +56,7 @@ class Node:
             service=service,
             manager=manager,
             processes=processes,
-            probe=Probe(service, paths, manager, processes, Sockets(), before.get("commands", [])),
+            probe=Probe(service, paths, manager, processes, Sockets(), before),
             before=before,
         )
 

@@ -21,6 +21,7 @@ from .files.names import is_hold
 from .files.rewriting import SAME, UNDONE, Rewritten, Watch
 from .node import Node
 from .offline import Restarts
+from .processes.port_holders import describe_holders
 from .processes.probe import Look
 from .processes.procfs import Process, descendants
 
@@ -41,6 +42,7 @@ _WHO_CHANGED_IT = "Find who changed the file, usually configuration management, 
 _SEE_LOG = "Fix what the node's log says, on the node or in the inventory."
 _CHECK_COMMAND = "Fix what the node's log says. If it shows no start, correct atlasdb_start_command."
 _MAY_BE_SLOW = f"{_SEE_LOG} If it only starts slowly, raise atlasdb_start_timeout."
+_FREE_THE_PORT = "Another process has that port. See whose it is, and end it or give it another port."
 _SLOW_TO_END = (
     "It was told to end. See in its log why it takes so long, or end it with kill and its number. Once it has ended,"
     " the node is down until a run starts it."
@@ -301,6 +303,8 @@ class Starting:
             if not self._undone():  # a file that is being written looks undone for a moment
                 last_intact = looked_at
             given_up = looked_at > min(deadline, min(last_alive, last_intact) + _GONE_SECONDS)
+            if len(self._mains - set(look.pids)) >= _REPLACED and self._node.probe.lost_ports(look):
+                given_up, owes_start = True, False  # its manager would try until the timeout
             if command and outcome and not look.running and (given_up or outcome.status != 0):
                 printed = None if outcome.status is None else command.printed()
                 if launch.wants_root(self._node, command.launch, printed):
@@ -342,8 +346,7 @@ class Starting:
             return proof, _Missing("its manager does not see its process", do)
         closed = sorted(set(self._node.service.ports) - set(listening))
         if closed:
-            taken = "Another process has that port: ss -tlnp shows it to root. Stop that process."
-            do = taken if set(closed) & set(seen["listening"]) else _MAY_BE_SLOW
+            do = _FREE_THE_PORT if set(closed) & set(seen["listening"]) else _MAY_BE_SLOW
             return proof, _Missing(f"it does not listen on port {', '.join(map(str, closed))}", do)
         proof["health"] = answer
         if answer is not None and not answer["ok"]:
@@ -392,12 +395,15 @@ class Starting:
         if outcome is not None and outcome.status in (None, 126, 127) and not look.running:
             line = line or shorten(f"the start command {outcome}")
             do = "Correct the start command, or install the program that it calls."
+        taken = describe_holders(self._node.probe.port_holders(look))
+        line = taken or line
         found = f"{name} does not serve after its start: {missing.what}" + (f": {line.rstrip('.')}." if line else ".")
         if len(replaced := self._mains - set(look.pids)) >= _REPLACED:
             found += f" Something restarts it: {len(replaced)} of its processes have ended."
             do = f"{_SEE_LOG} {offline.PAUSE_IT}"
         rewritten = f" The start has rewritten {paths}." if paths else ""
-        raise Refusal(missing.code, f"{found}{rewritten} {said}", disk.FREE_SPACE if told.is_full else do)
+        do = _FREE_THE_PORT if taken else disk.FREE_SPACE if told.is_full else do
+        raise Refusal(missing.code, f"{found}{rewritten} {said}", do)
 
     def _outlive_login(self, how: launch.Launch, look: Look) -> bool:
         """Take the service out of any session that it is still in, and return whether it outlives that."""

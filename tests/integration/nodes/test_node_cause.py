@@ -133,4 +133,4 @@ def test_a_command_that_cannot_be_run_and_a_port_that_is_taken_have_their_own_re
     clock = Clock((host.folder / "begun").exists)
     with socket.create_server(("127.0.0.1", host.port)):
         result = refused(host.online("timelock", service=start, clock=clock), "node-unhealthy")
-    assert "Another process has that port" in result["do"]
+    assert "Another process has that port" in result["do"] and f"process {os.getpid()} (" in result["found"]

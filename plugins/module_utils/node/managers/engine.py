@@ -16,7 +16,7 @@ from ...refusal import Refusal
 from ..processes.procfs import Processes
 from .client import Client
 from .command_lines import Named
-from .interface import Slip, State
+from .interface import Slip, State, ended_by
 
 _UP = ("running", "paused", "stopping")
 _OF_COMPOSE = "label=com.docker.compose.project"
@@ -74,7 +74,10 @@ def inspect(client: Client, name: str, processes: Processes) -> Inspected:
     active = coming or status in _UP
     members = _members(name, pid, processes) if active and pid else set()
     words = f"the container {name} is {status}"
+    has_ended = status not in (*_UP, "created") and "ExitCode" in found["State"]
+    ended = ended_by(found["State"]["ExitCode"], bool(found["State"].get("OOMKilled"))) if has_ended else ""
     state = State(words, members & {pid}, members, active, coming, published=published)
+    state = replace(state, restarts=found.get("RestartCount"), ended=ended)
     labels = (found.get("Config") or {}).get("Labels") or {}
     own_name = str(found.get("Name", name)).lstrip("/")
     return Inspected(own_name, labels, status, state, bool(settings.get("AutoRemove")))
@@ -182,6 +185,8 @@ def state_with_container(state: State, container: Named | None, processes: Proce
         others=state.others | inner.others | (state.main - set(state.hints)),
         hints={} if inner.main else state.hints,
         published=inner.published,
+        restarts=state.restarts or inner.restarts,
+        ended=inner.ended or state.ended,
     )
 
 

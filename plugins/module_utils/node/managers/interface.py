@@ -6,10 +6,12 @@
 
 from __future__ import annotations
 
+import signal
 from dataclasses import dataclass, field
 from typing import Any
 
 LOGGED = "Its manager has logged"
+OUT_OF_MEMORY = "was killed by the kernel for lack of memory"
 
 
 @dataclass(frozen=True)
@@ -21,7 +23,8 @@ class State:
     ``pid_files``: when each was written (ns), by name. ``hints``: the main pids that are only numbers in a file, each
     with the name of that file; the manager itself vouches for all other pids. ``published``: for a container, the
     port inside it for each port of the host; None for any other service. ``facts``: what ``Manager.recalling`` gets
-    once the node is held.
+    once the node is held. ``restarts``: how often the manager has restarted the service by itself; None if it does not
+    count. ``ended``: how the last process ended, as in "was killed by SIGKILL"; empty if the manager does not tell.
     """
 
     words: str
@@ -33,6 +36,18 @@ class State:
     hints: dict[int, str] = field(default_factory=dict)
     published: dict[int, int] | None = None
     facts: dict[str, Any] = field(default_factory=dict)
+    restarts: int | None = None
+    ended: str = ""
+
+
+def ended_by(status: int, is_out_of_memory: bool = False) -> str:
+    """The words for an exit ``status``, which is negative for a signal. A shell or an engine adds 128 to a signal."""
+    if is_out_of_memory:
+        return OUT_OF_MEMORY
+    names = {one.value: one.name for one in signal.Signals}
+    if status < 0:
+        return f"was killed by {names.get(-status, f'signal {-status}')}"
+    return f"ended with status {status}" + (f", as after {names[status - 128]}" if status - 128 in names else "")
 
 
 @dataclass(frozen=True)

@@ -21,7 +21,7 @@ from ..service import Service
 from . import command_lines, engine
 from .client import Client
 from .command_lines import Named
-from .interface import LOGGED, Manager, Slip, State
+from .interface import LOGGED, Manager, Slip, State, ended_by
 
 UNIT_FOLDER = "/etc/systemd/system"
 _DROP_IN = "atlasdb-timelock-hold.conf"
@@ -38,6 +38,7 @@ _AROUND = ("ExecStartPre", *_AT_STOP)
 _PROPERTIES = ",".join((
     "LoadState", "ActiveState", "SubState", "MainPID", "ControlGroup", "FragmentPath", "DropInPaths", "ExecStart",
     "User", "WorkingDirectory", "Environment", "TriggeredBy", *_PULLED_IN, *_AROUND,
+    "NRestarts", "Result", "ExecMainCode", "ExecMainStatus",
 ))  # fmt: skip
 _COMING = ("activating", "reloading", "refreshing")
 _ARGUMENTS = re.compile(r"argv\[\]=(.*?) ; ")
@@ -112,6 +113,8 @@ class Systemd(Manager):
             coming=found["ActiveState"] in _COMING,
             # systemd believes a PIDFile that names a process outside the unit.
             hints=dict.fromkeys(main - members, f"The MainPID of {self._unit}") if group else {},
+            restarts=int(found["NRestarts"]) if found.get("NRestarts", "").isdecimal() else None,
+            ended=_ended(found),
         )
         state = engine.state_with_container(state, self._container(found), self._processes)
         if not active and self._before.get("is_container"):
@@ -288,6 +291,14 @@ def unit_of(pid: int, processes: Processes) -> tuple[str, str] | None:
     """The service unit of a process, and the user whose systemd has it: empty for the system's."""
     found = next(filter(None, map(_GROUP.search, processes.cgroups(pid))), None)
     return (found[2], login.user_name(int(found[1])) if found[1] else "") if found else None
+
+
+def _ended(found: dict[str, str]) -> str:
+    """How the main process ended. ExecMainCode is the si_code of waitid(2), and 0 while the next process runs."""
+    sign = {"1": 1, "2": -1, "3": -1}.get(found.get("ExecMainCode", ""))
+    if sign is None or found["SubState"] == "exited":  # that was a command, which has started the service
+        return ""
+    return ended_by(sign * int(found["ExecMainStatus"]), found.get("Result") == "oom-kill")
 
 
 def _listed(found: dict[str, str], name: str) -> list[str]:

@@ -7,6 +7,8 @@
 A process is *proved* if it listens on a port of the service or holds its configuration. So are its descendants, and a
 wrapper that is the parent of nothing else. Where no process is proved, one is *likely* if it is connected to something,
 or works where the configuration lies. Only the plan, which sees the store's sessions, can confirm that.
+
+A port alone proves nothing of a process that the service manager does not name: a *stranger* may have taken it.
 """
 
 from __future__ import annotations
@@ -16,7 +18,9 @@ import os
 import re
 from collections.abc import Callable
 from dataclasses import dataclass
+from typing import Any
 
+from ...addresses import split
 from ..files.file_view import FileView
 from .procfs import Process, Processes, descendants
 from .sockets import Table
@@ -26,6 +30,8 @@ _SUPERVISORS = frozenset((
     "circusd", "PM2", "dockerd", "containerd", "sshd", "cron", "crond", "atd", "xinetd", "inetd",
 ))  # fmt: skip
 """Programs that start services and outlive them, even where they have only one."""
+_FORWARDERS = frozenset(("docker-proxy", "conmon", "rootlessport", "rootlesskit", "slirp4netns", "pasta"))
+"""Programs that listen for a container, which may be a copy of the service."""
 _NAP = re.compile(r"(\S*/)?sleep ([0-9]|10)?(\.[0-9]+)?s?")
 _FOLDERS_ABOVE = 3
 """How far below its working folder a service may keep its configuration, as in var/conf/install.yml."""
@@ -41,12 +47,16 @@ class Verdict:
 
 
 class Ownership:
-    """Judges ``everything``, the processes of one moment, for a service with ``ports`` and the file ``path``."""
+    """Judges ``everything``, the processes of one moment, for a service with ``ports`` and the file ``path``.
+
+    ``before`` describes the service before its last hold; it is empty if there was none.
+    """
 
     def __init__(
         self, ports: list[int], path: str, processes: Processes, everything: dict[int, Process],
-        read_table: Callable[[], Table],
+        read_table: Callable[[], Table], before: dict[str, Any],
     ):  # fmt: skip
+        self._before = before
         self._ports = ports
         self._path = path
         self._processes = processes
@@ -68,10 +78,39 @@ class Ownership:
             return "is the first process of the host"
         if pid in self.login:
             return "this login descends from"
+        names = self._names(pid)
+        return "is a supervisor" if names & _SUPERVISORS else None
+
+    def _names(self, pid: int) -> set[str]:
         program, *arguments = self._processes.command_line(pid) or [""]
         words = [program, *arguments[:3]] if os.path.basename(program).startswith("python") else [program]
-        names = {os.path.basename(re.split(r"[: ]", word)[0]) for word in words}
-        return "is a supervisor" if names & _SUPERVISORS else None
+        return {os.path.basename(re.split(r"[: ]", word)[0]) for word in words}
+
+    def is_stranger(self, pid: int) -> bool:
+        """Whether a process that has a port of the service is proved to be another program.
+
+        That takes a run that has seen the service. Neither the process nor a descendant may have the service's command,
+        configuration or folder, or a connection to a port that the service was connected to, such as the store's.
+        A supervisor may listen for the service.
+        """
+        if not self._before.get("pids") or pid == 1 or self._names(pid) & (_SUPERVISORS | _FORWARDERS):
+            return False
+        return pid in self.login or not any(map(self._resembles, self._family({pid})))
+
+    def _resembles(self, pid: int) -> bool:
+        ports = {split(remote)[1] for remote in self._before.get("connected") or []}
+        outgoing = (one for one in self._read_table().outgoing() if not ports or split(one.remote)[1] in ports)
+        return (
+            self._has_one(pid, {f"socket:[{one.inode}]" for one in outgoing})
+            or self._processes.command(pid) in self._before.get("commands", [])
+            or FileView(self._processes, pid).holds(self._path)
+            or self._works_there(pid)
+        )
+
+    def listeners(self, port: int) -> list[int]:
+        """The pids that listen on ``port``, as far as this login sees them."""
+        sockets = {f"socket:[{one.inode}]" for one in self._read_table().listening if one.port == port}
+        return [pid for pid in sorted(self._everything) if self._has_one(pid, sockets)]
 
     def judge(self, hinted: set[int]) -> Verdict:
         """The verdict on the ``hinted`` pids and their descendants."""
@@ -139,7 +178,7 @@ class Ownership:
         if any(self._listens(pid) or self._processes.is_apart(pid, "net") for pid in bearers):
             return None
         others = [pid for pid in sorted(set(self._everything) - family) if not self.why_never(pid)]
-        found = [pid for pid in others if self._listens(pid)]
+        found = [pid for pid in others if self._listens(pid) and not (bearers and self.is_stranger(pid))]
         if not found and not bearers:
             found = [pid for pid in others if self._is_connected(pid) and self.bears(pid)]
         return f"is not the service: that is {self.name(found[0])}" if found else None

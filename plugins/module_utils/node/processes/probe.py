@@ -8,8 +8,9 @@ from __future__ import annotations
 
 import contextlib
 import functools
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import asdict, dataclass, replace
+from typing import Any
 from urllib.parse import urlsplit
 
 from ...addresses import Endpoints
@@ -20,6 +21,7 @@ from ..managers.interface import Manager, State
 from ..service import Service
 from . import namespaces
 from .ownership import Ownership, Verdict
+from .port_holders import PortHolder, command_of
 from .procfs import GRAIN_SECONDS, Process, Processes, descendants
 from .sockets import Socket, Sockets, Table
 from .translation import translations
@@ -83,12 +85,12 @@ class Probe:
 
     def __init__(
         self, service: Service, paths: list[str], manager: Manager, processes: Processes, sockets: Sockets,
-        commands: Collection[str] = (),
+        before: dict[str, Any],
     ):  # fmt: skip
-        """``paths``: the configuration file, and the runtime file if there is one. ``commands``: as ``describe`` gave
-        them at the last hold.
+        """``paths``: the configuration file, and the runtime file if there is one. ``before``: what ``describe`` gave
+        at the last hold; empty if there was none.
         """
-        self._commands = commands
+        self._before = before
         self._paths = paths
         self._service = service
         self._manager = manager
@@ -104,7 +106,8 @@ class Probe:
         state = self._manager.state(remembered)
         everything = self._processes.all()
         read_table = functools.lru_cache(maxsize=None)(self._sockets.table)
-        ownership = Ownership(self._service.ports, self._paths[0], self._processes, everything, read_table)
+        before = remembered or self._before
+        ownership = Ownership(self._service.ports, self._paths[0], self._processes, everything, read_table, before)
         never = {pid for pid in state.hints if ownership.why_never(pid)}
         if never:
             left = state.main - never
@@ -112,7 +115,8 @@ class Probe:
         roots = state.main | state.others
         vouched = state.others | (state.main - set(state.hints))
         # A wrapper that restarts its service has no evidence between two tries, and was proved before.
-        vouched |= {pid for pid in state.main & set(state.hints) if self._processes.command(pid) in self._commands}
+        commands = self._before.get("commands", [])
+        vouched |= {pid for pid in state.main & set(state.hints) if self._processes.command(pid) in commands}
         if remembered is not None:
             roots |= self._recalled(remembered, everything, ownership)
             vouched |= self._remembered(remembered, everything) & set(remembered.get("proved", []))
@@ -191,6 +195,26 @@ class Probe:
             if self._processes.get(pid)
         ]
         return Refusal("probe-blind", " ".join(said), _NAME_THE_SERVICE) if said else None
+
+    def port_holders(self, look: Look) -> list[PortHolder]:
+        """Who has those ports of the service that it does not listen on itself, as far as this login sees."""
+        own, ownership = self._own(look), look.ownership
+        # The engine's own process has the published ports of a container that runs.
+        ports = {*look.ports, *(() if look.running else look.state.published or ())}
+        taken = ports - {found.port for found in look.table.listening if found.inode in own}
+        return [
+            PortHolder(port, pid, command_of(self._processes, pid), ownership.is_stranger(pid))
+            for port in sorted(taken)
+            for pid in ownership.listeners(port)
+            if pid not in look.pids
+        ]
+
+    def lost_ports(self, look: Look) -> list[int]:
+        """The ports of the service on which only strangers listen. They say nothing about the service."""
+        holders = self.port_holders(look)
+        seen = set().union(*(self._processes.sockets(one.pid) for one in holders))
+        unseen = {found.port for found in look.table.listening if found.inode not in seen}
+        return sorted({one.port for one in holders} - {one.port for one in holders if not one.is_stranger} - unseen)
 
     def is_older(self, look: Look, moment: float) -> bool:
         """Whether ``started_at`` is before ``moment`` (Unix time); False if no process runs."""
@@ -286,6 +310,8 @@ class Probe:
         from .health import health
 
         url = self._service.health_url
+        if url and look.main is None and (lost := self.lost_ports(look)):
+            return {"ok": False, "detail": f"another program has port {', '.join(map(str, lost))}"}
         if look.main and self._processes.is_apart(look.main, "net"):
             with contextlib.suppress(OSError, ValueError):  # this login may not enter, or the URL is none
                 parts, inside = urlsplit(url), self._sockets.table_of(look.main, look.table).listening

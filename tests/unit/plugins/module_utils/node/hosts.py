@@ -75,7 +75,7 @@ class Host:
         }  # fmt: skip
         service, processes = Service.from_options("orders", options), Processes(str(self.root))
         manager = PidCommand(service, processes)
-        probe = Probe(service, [str(self.config)], manager, processes, Sockets(str(self.root)), commands)
+        probe = Probe(service, [str(self.config)], manager, processes, Sockets(str(self.root)), {"commands": commands})
         runtime = self.runtime and Beside(str(self.runtime))
         return Node(Beside(str(self.config)), runtime, service, manager, processes, probe, {})
 
