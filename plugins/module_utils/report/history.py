@@ -22,7 +22,8 @@ _OF_ABSENCE = ("process", "kvs_sockets")
 def history(lines: list, service: str) -> dict:
     """``effects``, ``steps``, ``numbers``, ``witnesses`` and ``proofs`` of ``service``, each in the order of time.
 
-    ``standbys`` says who had the last invalidation or restored bound before the nodes were started.
+    ``standbys`` says who had the last invalidation or restored bound before the nodes were started. ``warnings``
+    are what its effects have noticed.
     """
     own = [line for line in lines if line["service"] == service]
     return {
@@ -32,6 +33,7 @@ def history(lines: list, service: str) -> dict:
         "witnesses": _witnesses(own),
         "proofs": _proofs(own),
         "standbys": _standbys(own),
+        "warnings": list(dict.fromkeys(f"{line['node']}: {one}" for line in own for one in line.get("warnings", ()))),
     }
 
 

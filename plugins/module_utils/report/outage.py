@@ -2,23 +2,36 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""How long a service was down, through all the runs that it took."""
+"""How long a service and each of its nodes were down, through all the runs that it took."""
 
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import NamedTuple
 
-from ..procedures.table import PUT_BACK, STARTS, STOPS, procedure_taken, steps_of
+from ..planning.facts import grouped
+from ..procedures.table import PUT_BACK, STOPS, procedure_taken, steps_of
 from ..proofs import SERVING
 from ..run import journal
 from . import folder
 
 DONE = (journal.CHANGED, journal.UNCHANGED)
 _STOP, _START = journal.EFFECTS["node_offline"], journal.EFFECTS["node_online"]
+
+_ELECTING = ("reverse_start_first", "reverse_start_others", "start_as_before")
+"""The steps that start nodes which elect a leader. These give no timestamp until most of them run."""
+
+
+class Change(NamedTuple):
+    """A node is told to stop, or has come to serve, at ``time``. ``line`` is the journal's."""
+
+    node: str
+    is_stop: bool
+    time: str
+    line: dict
 
 
 class Part(NamedTuple):
@@ -35,6 +48,51 @@ class Part(NamedTuple):
     def finds_nodes_down(self) -> bool:
         """Whether an earlier run has left a node down."""
         return began_earlier(self.lines) or (self.plan["resuming"] and not all(self.plan["up"].values()))
+
+    @property
+    def changes(self) -> list[Change]:
+        """The stops and starts of its nodes, in the order in which they happened."""
+        by_node = grouped((line["node"], line) for line in self.lines if line.get("effect") in (_STOP, _START))
+        return sorted((one for lines in by_node.values() for one in _changes(lines)), key=lambda one: one.time)
+
+    @property
+    def outage_steps(self) -> tuple[str, ...]:
+        """The steps whose stops leave no node that serves. While nodes take turns others serve, but for an election."""
+        if any(is_up and node not in self.plan["nodes_to_stop"] for node, is_up in self.plan["up"].items()):
+            return ()
+        return (*STOPS, "node_by_node") if len(self.plan["nodes"]) == 1 else STOPS
+
+
+def _changes(lines: list) -> Iterator[Change]:
+    """What one node's ``lines`` tell. A call has a line at its beginning and at its end.
+
+    One that leaves its work to the background has no end, and a second call waits for that work, maybe much later.
+    """
+    begun: list[str] = []
+    for line in lines:
+        time = line["time"]
+        if line["came"] == journal.BEGUN:
+            begun.append(time)
+            continue
+        if line["effect"] == _STOP:
+            yield Change(line["node"], True, _after(begun[0], line.get("served_for", 0)) if begun else time, line)
+        elif has_come_up(line):
+            if begun[1:] and "seconds" in line and (in_background := _after(begun[0], line["seconds"])) < begun[-1]:
+                time = in_background
+            yield Change(line["node"], False, _after(time, -line.get("served_for", 0)), line)
+        begun = []
+    if begun and lines[-1]["effect"] == _STOP:
+        yield Change(lines[-1]["node"], True, begun[0], lines[-1])
+
+
+def has_come_up(line: dict) -> bool:
+    """Whether a line shows that its node serves, or was put back."""
+    done = line.get("effect") == _START and line["came"] in DONE
+    return done and (SERVING in proofs_of(line) or line["step"] == PUT_BACK)
+
+
+def _after(time: str, seconds: float) -> str:
+    return (datetime.fromisoformat(time) + timedelta(seconds=seconds)).isoformat(timespec="milliseconds")
 
 
 @dataclass
@@ -56,28 +114,61 @@ class Outage:
         return not up & self.gone and bool(up or self.since)
 
     def follow(self, part: Part) -> None:
-        # While nodes take turns others serve, but for an election, so no outage is counted unless there is only one.
-        alone = ("node_by_node",) if len(part.plan["nodes"]) == 1 else ()
-        starts = [line for line in part.lines if line.get("effect") == _START and line["came"] in DONE]
-        # Where the nodes elect a leader, the first step starts several, and all are needed.
-        serves = [line for line in starts if line["step"] in (*STARTS, *alone)][-1:]
-        serves = serves or [line for line in starts if line["step"] == PUT_BACK and SERVING in proofs_of(line)][:1]
-        for line in part.lines:
-            if line.get("effect") == _STOP and line["step"] in (*STOPS, *alone):
-                self._stop(line)
-            elif line in starts:
-                self.down.discard(line["node"])
-                self.gone.discard(line["node"])
-            if line in serves and self.since:
-                self.seconds = round((self.seconds or 0) + seconds_between(self.since, line["time"]), 3)
+        changes, steps = part.changes, part.outage_steps
+        end = _first_timestamp(changes, len(part.plan["nodes"]))
+        for change in changes:
+            if not change.is_stop:
+                self.down.discard(change.node)
+                self.gone.discard(change.node)
+            elif change.line["step"] in steps:
+                self._stop(change)
+            if change is end and self.since:
+                self.seconds = round((self.seconds or 0) + seconds_between(self.since, change.time), 3)
                 self.since = None
 
-    def _stop(self, line: dict) -> None:
-        if line["node"] not in self.down:
-            self.began, self.since = self.began or line["time"], self.since or line["time"]
-        self.down.add(line["node"])
-        if "process" in proofs_of(line):
-            self.gone.add(line["node"])
+    def _stop(self, change: Change) -> None:
+        if change.node not in self.down:
+            self.began, self.since = self.began or change.time, self.since or change.time
+        self.down.add(change.node)
+        if "process" in proofs_of(change.line):
+            self.gone.add(change.node)
+
+
+def _first_timestamp(changes: list[Change], nodes: int) -> Change | None:
+    """The start with which the service gave timestamps again. One that the run has undone by a stop does not count."""
+    lasting: dict[str, Change] = {}
+    for change in changes:
+        if change.is_stop:
+            lasting.pop(change.node, None)
+        elif SERVING in proofs_of(change.line):
+            lasting.setdefault(change.node, change)
+    starts = list(lasting.values())
+    needed = nodes // 2 + 1 if starts and starts[0].line["step"] in _ELECTING else 1
+    return starts[:needed][-1] if starts else None
+
+
+def node_times(parts: Iterable[Part]) -> dict[str, dict]:
+    """For each node that the ``parts`` have stopped or started: ``stopped_at``, ``serving_at``, and the ``seconds``.
+
+    ``stopped_at`` is None if it was down before them, and ``serving_at`` if it is not known to serve again.
+    """
+    stopped: dict[str, str | None] = {}
+    serving: dict[str, str] = {}
+    for part in parts:
+        for node, is_stop, time, line in part.changes:
+            is_start = not is_stop and SERVING in proofs_of(line)
+            if is_stop or (is_start and line.get("started", True)):
+                stopped.setdefault(node, time if is_stop and part.plan["up"].get(node) else None)
+            if is_stop:
+                serving.pop(node, None)
+            elif is_start and node in stopped:
+                serving.setdefault(node, time)
+    return {node: _node_time(began, serving.get(node)) for node, began in stopped.items()}
+
+
+def _node_time(began: str | None, ended: str | None) -> dict:
+    seconds = seconds_between(began, ended) if began and ended else None
+    return {"stopped_at": began, "serving_at": ended, "seconds": seconds}
 
 
 def outage_of(parts: Iterable[Part]) -> Outage | None:

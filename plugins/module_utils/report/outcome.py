@@ -12,9 +12,18 @@ from ..bound import ACTIVE
 from ..planning.facts import REHEARSED, REVERSED
 from ..planning.outputs.verdict import FAILED, LISTED, MIGRATED, RENAMED, as_text
 from ..procedures.table import PUT_BACK
-from ..proofs import SERVING
 from ..run import journal
-from .outage import DONE, Part, began_earlier, earlier_parts, outage_of, part_in, proofs_of, seconds_between
+from .outage import (
+    DONE,
+    Part,
+    began_earlier,
+    earlier_parts,
+    has_come_up,
+    node_times,
+    outage_of,
+    part_in,
+    seconds_between,
+)
 
 _OUTCOMES = {
     "report": MIGRATED, "reverse_report": REVERSED, "rename_report": RENAMED, "list_report": LISTED,
@@ -24,13 +33,16 @@ _OUTCOMES = {
 
 
 def ends_of(lines: Mapping, services: Mapping, directory: str) -> dict:
-    """``ended`` for each of the planned ``services``, from a run's ``lines`` by service.
+    """``ended`` and ``node_times`` for each of the planned ``services``, from a run's ``lines`` by service.
 
     The outage of a resumed run began in an earlier one, whose journal is looked for in ``directory``.
     """
     begun = {name: Part(plan, lines[name]) for name, plan in services.items() if lines[name]}
     earlier = earlier_parts(directory, begun)
-    return {name: ended(lines[name], plan, earlier.get(name, ())) for name, plan in services.items()}
+    ends = {name: ended(lines[name], plan, earlier.get(name, ())) for name, plan in services.items()}
+    for name, part in begun.items():
+        ends[name]["node_times"] = node_times([*earlier[name], part])
+    return ends
 
 
 def ended(lines: list, plan: dict, earlier: Sequence[Part] = ()) -> dict:
@@ -46,7 +58,7 @@ def ended(lines: list, plan: dict, earlier: Sequence[Part] = ()) -> dict:
     if not effects:
         return {}
     part = Part(plan, own)
-    first, others, last = part.steps[-3:]
+    last = part.steps[-1]
     well = _at(own, last, "handover_record", DONE)
     failed = effects[-1]["came"] not in DONE or any(line["step"] == PUT_BACK for line in effects)
     told: dict = {"outcome": _OUTCOMES[last] if well else FAILED if failed else None}
@@ -59,8 +71,9 @@ def ended(lines: list, plan: dict, earlier: Sequence[Part] = ()) -> dict:
         told["down_since"] = outage.since if outage.gone == set(plan["nodes"]) else None
     elif outage and outage.began:
         told["outage_seconds"] = outage.seconds
-        started = _at(own, first, "node_online", DONE) + _at(own, others, "node_online", DONE)
-        told["window_seconds"] = seconds_between(outage.began, started[-1]) if well and started else None
+        started = [change.time for change in part.changes if not change.is_stop]
+        if well and started and not outage.down:
+            told["window_seconds"] = seconds_between(outage.began, started[-1])
     return {key: value for key, value in told.items() if value is not None}
 
 
@@ -74,7 +87,7 @@ def left_down(lines: list) -> dict:
         nodes = down.setdefault(line["service"], {})
         if line.get("effect") == journal.EFFECTS["node_offline"]:
             nodes.setdefault(line["node"], line["time"])
-        elif _is_up(line):
+        elif has_come_up(line):
             nodes.pop(line["node"], None)
     earlier = {name for name, own in journal.by_service(lines).items() if _found_down(own, name)}
     return {
@@ -87,12 +100,6 @@ def left_down(lines: list) -> dict:
 def _found_down(lines: list, service: str) -> bool:
     part = part_in(lines, service)
     return part.finds_nodes_down if part else began_earlier(lines)
-
-
-def _is_up(line: dict) -> bool:
-    """Whether a line shows that its node serves, or was put back."""
-    done = line.get("effect") == journal.EFFECTS["node_online"] and line["came"] in DONE
-    return done and (SERVING in proofs_of(line) or line["step"] == PUT_BACK)
 
 
 def _at(lines: list, step: str, module: str, came: tuple) -> list:

@@ -54,7 +54,7 @@ UNKNOWN = "unknown"
 
 _TOLD = (
     "code", "found", "before", "after", "epoch", "holder", "fresh_timestamp", "started", "ended", "accepted_unproven",
-    "standbys",
+    "standbys", "seconds", "served_for",
 )  # fmt: skip
 _TOLD_OF_A_LOOK = (
     "code", "found", "state", "store", "bound", "backup", "corroboration", "fresh_timestamp", "leader", "unseen",
@@ -82,6 +82,8 @@ def entry(effect: str, who: dict, result: dict | None = None) -> dict:
         told["after"] = diff["after"]
     if isinstance(seen, dict):
         told["before"] = {**{key: seen.get(key) for key in ("listening", "connected")}, "pids": _pids(seen)}
+    if warnings := [one for one in result.get("warnings") or () if isinstance(one, str)]:
+        told["warnings"] = warnings
     return {**line, **told, **_proofs(result)}
 
 

@@ -29,6 +29,7 @@ from ..facts import (
 )
 from ..node_state import SERVING, UNKNOWN, availability, describe_nodes, states_of
 from ..service_plan import ServicePlan, service_plans
+from .downtime import downtime
 from .instructions import without_next_run
 from .last_screen import Failed, ToType, last_screen, lines_of, plain_command_lines
 from .status import CommandFor, no_command, status_of, trouble
@@ -113,7 +114,7 @@ def verdict(
 
     ``failures`` has the short lines on each of these, and ``last_screen`` those on the whole run.
 
-    ``times`` are ``outage_seconds``, ``window_seconds`` and ``down_since`` of each service, if the journal has them.
+    ``times`` has what the journal says of each service's outage, as ``report.outcome.ends_of`` gives it.
     A service that the ``reading`` lacks is as the ``plan`` has read it, unless its steps have begun.
     """
     terminal, ends, lines, failed = terminal or Terminal(), {}, [], []
@@ -208,9 +209,7 @@ _NOT_FOR_THIS_SERVICE = ("reverse-not-migrated", "rename-not-migrated", "reverse
 """The codes with which a playbook refuses a service however often it is run."""
 
 
-def _failed(
-    plan: dict, service: ServicePlan, end: dict, voice: dict, now: ServicePlan | None, playbook: str
-) -> Failed:
+def _failed(plan: dict, service: ServicePlan, end: dict, voice: dict, now: ServicePlan | None, playbook: str) -> Failed:
     """What the last screen says of a service that has not gone its way."""
     goal, refusals = TO_BE.get(service.todo, MIGRATED), [*service.refusals, *plan["refusals"]]
     if end["outcome"] == REFUSED:
@@ -222,6 +221,8 @@ def _failed(
         result = f"It was {goal}, but the last reading does not show it as the run left it."
     else:
         result = f"It is not {goal}{': the run has taken it back' if end['turned_back'] else ''}."
+    if down := downtime(service, end, now):
+        result += f" {down[0].upper()}{down[1:]}."
     causes = [end["failure"]] if end["failure"] else [_told(one) for one in refusals[:1]]
     if "timelock_given_up" in voice and "timelock_failure" in voice:
         second = _told(voice["timelock_failure"])
@@ -259,6 +260,7 @@ def _end(service: ServicePlan, voice: dict, times: dict) -> dict:
         "outage_seconds": times.get("outage_seconds"),
         "window_seconds": times.get("window_seconds"),
         "down_since": times.get("down_since"),
+        "node_times": times.get("node_times", {}),
         "failure": failure and {"step": failure["step"], **_told(failure)},
         "left": left.get("words") or lost,
         "watched_seconds": None,
@@ -331,9 +333,8 @@ def _lines(service: ServicePlan, end: dict, now: ServicePlan | None, command_for
         words.append(f"bound {end['restored_to']}")
     if end["fresh_before_start"]:
         words.append(f"TimeLock's fresh timestamp {end['fresh_before_start']}")
-    if end["window_seconds"] is not None:
-        expected = "" if end["expected_seconds"] is None else f" (expected {end['expected_seconds']} s)"
-        words.append(f"outage {end['outage_seconds']} s{expected}, window {end['window_seconds']} s")
+    if down := downtime(service, end, now):
+        words.append(down)
     lines.append(", ".join(words))
     if end["failure"]:
         lines.append(f"{name}: in step '{end['failure']['step']}': {_without_run(end['failure'])}")

@@ -30,7 +30,7 @@ def end(**more) -> dict:
     return {
         "outcome": "migrated", "already": False, "refused_for": [], "namespace": "orders", "renamed_from": None,
         "ts": str(TS), "restored_to": None, "fresh_before_start": str(TS + 3), "outage_seconds": 10.5,
-        "window_seconds": 15.25, "expected_seconds": None, "down_since": None,
+        "window_seconds": 15.25, "expected_seconds": None, "down_since": None, "node_times": {},
         "failure": None, "left": None,
         "serving": None, "now": None, "nodes": None, "evidence": {}, "command": None, "watched_seconds": None,
         "turned_back": False, "accepted_unproven": None, **more,

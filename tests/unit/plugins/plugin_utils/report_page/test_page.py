@@ -261,7 +261,7 @@ def _spoilt(value, key=None):
     if isinstance(value, list):
         return [_spoilt(inner, key) for inner in value]
     ours = ("made", "time", "began", "ended", "number", "ts", "fresh_timestamp", "fresh_before_start", "bound", "kind")
-    ours += ("what", "step", "outcome", "effect", "came", "todo", "state", "down_since")
+    ours += ("what", "step", "outcome", "effect", "came", "todo", "state", "down_since", "stopped_at", "serving_at")
     return value if key in ours or not isinstance(value, str) else f"{value}{HOSTILE}"
 
 
@@ -361,3 +361,11 @@ def test_without_its_library_the_page_has_the_same_as_tables(tmp_path, monkeypat
     made = Page(page(report(tmp_path)))
     assert "svg" not in made.tags
     assert "fresh from TimeLock 2,000,002 4/9 Fast-forward TimeLock to TS" in made.text
+
+
+def test_the_page_has_each_nodes_own_time_and_what_the_run_has_noticed(tmp_path):
+    lines = [line for line in runs.lines() if (line.get("effect"), line["node"]) != ("start", "orders-3")]
+    lines[3]["warnings"] = ["Somebody else writes the Secret."]
+    text = Page(page(report(tmp_path, lines))).text
+    assert "orders-2 18:05:05.000 18:05:20.000 15.0 s orders-3 18:05:05.000 not again" in text
+    assert "orders-1: Somebody else writes the Secret." in text
