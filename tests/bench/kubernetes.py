@@ -26,13 +26,16 @@ from lab.hosts.image import NotAvailable
 from lab.kubernetes import programs
 from lab.kubernetes.cluster import Cluster, cluster_for_a_while, until
 from lab.kubernetes.lab import beside, write_inventory
-from lab.kubernetes.workload import DEPLOYMENT, STATEFUL_SET, Shape, Workload
+from lab.kubernetes.shape import DEPLOYMENT, PARALLEL, STATEFUL_SET, Shape
+from lab.kubernetes.workload import Workload
 from lab.lab import Lab
 from lab.playbooks import run_in_steps
 
 LEAST = 5
 RATE = 20
 BUDGET_SECONDS = 5
+SHAPES = {DEPLOYMENT: Shape(), STATEFUL_SET: Shape(STATEFUL_SET, pod_policy=PARALLEL)}
+"""Ordered pods that need a quorum would not come back from a scale to 0 by hand."""
 
 SECTION = """\
 ## On Kubernetes
@@ -40,7 +43,7 @@ SECTION = """\
 `make benchkubernetes` measures a workload of two pods in the lab's [cluster](development.md#kubernetes). Each round
 takes a new one. It is first scaled to 0 and back *by hand* (`kubectl scale`, `kubectl wait --for=delete`,
 `kubectl scale`), and then migrated. The *outage* is the longest time in which none of its pods got a timestamp. Each
-pod asks {rate} times a second. In seconds:
+pod asks {rate} times a second. The StatefulSet is `Parallel`, so that its quorum comes back by hand too. In seconds:
 {short}
 | workload | rounds | by hand: p50 | largest | `migrate.yml`: p50 | largest |
 |---|---|---|---|---|---|
@@ -81,7 +84,7 @@ def main() -> int:
 
 
 def _measure(count: int) -> dict[str, list[Outages]]:
-    results: dict[str, list[Outages]] = {DEPLOYMENT: [], STATEFUL_SET: []}
+    results: dict[str, list[Outages]] = {kind: [] for kind in SHAPES}
     with contextlib.ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True)))
         cluster = stack.enter_context(cluster_for_a_while(folder / "cluster"))
@@ -108,7 +111,7 @@ def _round(cluster: Cluster, lab: Lab, kind: str) -> Outages:
 
     cluster.make_namespace(name)
     try:
-        workload = Workload(cluster, lab, name, name, Shape(kind))
+        workload = Workload(cluster, lab, name, name, SHAPES[kind])
         workload.load(RATE, 10)
         workload.start()
         write_inventory(lab.layout.inventory, lab, [workload])

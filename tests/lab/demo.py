@@ -19,7 +19,8 @@ from lab.checker import ServiceReport, check_folder
 from lab.kubernetes import programs
 from lab.kubernetes.cluster import cluster_for_a_while
 from lab.kubernetes.lab import beside, write_inventory
-from lab.kubernetes.workload import STATEFUL_SET, Shape, Workload
+from lab.kubernetes.shape import STATEFUL_SET, Shape
+from lab.kubernetes.workload import Workload
 from lab.lab import Lab, services_named, take_down
 from lab.layout import DEFAULT_VERSION, MANAGERS, POSTGRES
 from lab.playbooks import run_in_steps

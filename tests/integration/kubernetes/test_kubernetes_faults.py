@@ -11,7 +11,7 @@ import json
 import pytest
 
 from lab.kubernetes.cluster import as_list, until
-from lab.kubernetes.workload import CONFIG_MAP, DEPLOYMENT, STATEFUL_SET, Shape
+from lab.kubernetes.shape import CONFIG_MAP, DEPLOYMENT, STATEFUL_SET, Shape
 from support.fence_logins import for_a_fence, old_may_log_in
 from support.fleet import ACTIVE, REVERSE_STEPS, STEPS, wait_for
 from support.kills import usual_effects

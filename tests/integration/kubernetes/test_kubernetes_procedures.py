@@ -14,7 +14,8 @@ import yaml
 from lab import processes
 from lab.kubernetes import programs
 from lab.kubernetes.cluster import OPERATOR, until
-from lab.kubernetes.workload import DEPLOYMENT, INSTALL, SECRET, STATEFUL_SET, Shape
+from lab.kubernetes.pod import INSTALL
+from lab.kubernetes.shape import DEPLOYMENT, SECRET, STATEFUL_SET, Shape
 from lab.lab import services_named
 from lab.layout import DEFAULT_VERSION
 from support.fleet import of_services
@@ -139,10 +140,6 @@ def _of_keda(workload, _configuration, _deployment):
     workload.cluster.apply(autoscaler)
 
 
-def _rolling_out(_workload, _configuration, deployment):
-    deployment["spec"]["strategy"] = {"type": "RollingUpdate"}
-
-
 def _immutable(_workload, configuration, _deployment):
     configuration["immutable"] = True
 
@@ -169,7 +166,7 @@ MISTAKES = {
     "Argo CD": ("workload-managed", _of_argo_cd, {}),
     "Flux": ("workload-managed", _of_flux, {"atlasdb_kubernetes_paused": ["argocd", "keda"]}),
     "KEDA": ("workload-managed", _of_keda, {}),
-    "rollout": ("workload-rollout", _rolling_out, {}),
+    "rollout": ("workload-rollout", None, {}),
     "immutable": ("config-not-writable", _immutable, {}),
     "init container": ("config-not-writable", _from_an_init_container, {}),
     "image": ("config-not-writable", None, {"atlasdb_config_path": "/opt/service/install.yml"}),

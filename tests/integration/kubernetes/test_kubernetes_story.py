@@ -10,7 +10,8 @@ import re
 import yaml
 
 from lab.kubernetes.cluster import OPERATOR
-from lab.kubernetes.workload import INSTALL, TRUST_STORE, Shape
+from lab.kubernetes.pod import INSTALL, TRUST_STORE
+from lab.kubernetes.shape import Shape
 from support.documented_rights import PAGE
 from support.workloads import cluster, lab, workloads
 

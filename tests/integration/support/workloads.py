@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import contextlib
+import itertools
 import os
 import secrets
 import shlex
@@ -20,7 +21,9 @@ from lab.hosts import image
 from lab.kubernetes import programs
 from lab.kubernetes.cluster import ADMIN, Cluster, cluster_for_a_while, until
 from lab.kubernetes.lab import add_to, beside
-from lab.kubernetes.workload import Shape, Workload
+from lab.kubernetes.shape import Shape
+from lab.kubernetes.workload import Workload
+from lab.kubernetes.writer import Writer
 from lab.lab import Lab
 from support.fleet import ACTIVE, INVALIDATED, Fleet, Run
 
@@ -80,6 +83,9 @@ class Workloads(Fleet):
         self.own: dict[Workload, dict] = {workload: {} for workload in services}
         """More variables of each one's host, from the next writing of the inventory on."""
 
+        self.writers: dict[Workload, Writer] = {}
+        """Those of the shapes, from `start` on."""
+
         super().__init__(lab, folder, services)
         self._calls = folder / "kubectl.log"
         kubectl = shutil.which("kubectl", path=cluster.environment()["PATH"])
@@ -119,7 +125,13 @@ class Workloads(Fleet):
             workload.start()
         for workload in self.workloads:
             workload.wait_healthy()
+            if workload.shape.writer:
+                self.writers[workload] = Writer(workload)
         self.await_more_timestamps(3)
+
+    def pause_writers(self) -> None:
+        while self.writers:
+            self.writers.popitem()[1].close()
 
     def await_more_timestamps(self, count: int = 5) -> None:
         super().await_more_timestamps(count)
@@ -131,13 +143,16 @@ class Workloads(Fleet):
         kinds = "configmaps,secrets,deployments,statefulsets,pods"
         objects = {
             (one["kind"], about["name"]): (about["uid"], about.get("finalizers"), one.get("spec"), one.get("data"))
-            for one in self.workloads[0].get(kinds)["items"]
+            for namespace in {workload.namespace for workload in self.workloads}
+            for one in self.cluster.get(kinds, "--namespace", namespace)["items"]
             for about in [one["metadata"]]
         }
         return {**super().look(), "cluster": objects}
 
     def assert_serves(self, workload: Workload, mode: str) -> None:
         """All of its pods take timestamps in this mode, and nothing of a run is left on them or on it."""
+        if workload in self.writers:
+            self.writers[workload].settle()
         workload.wait_healthy()
         pods = workload.pods()
         names = [pod["metadata"]["name"] for pod in pods]
@@ -148,6 +163,7 @@ class Workloads(Fleet):
         revisions = workload.get("replicasets,controllerrevisions", f"--selector=app={workload.name}")["items"]
         for one in (found, workload.get(workload.source), *pods, *revisions):
             assert OURS not in yaml.safe_dump({**one, "data": None} if one["kind"] == "ConfigMap" else one)
+        assert_one_issuer_at_a_time(workload)
 
     def assert_on_timelock(self) -> None:
         for workload in self.workloads:
@@ -165,6 +181,17 @@ class Workloads(Fleet):
         super().assert_as_before()
 
 
+def assert_one_issuer_at_a_time(workload: Workload) -> None:
+    """No two embedded pods without a common leader have ever served at once, whatever timestamps they took.
+
+    The leader block of a single replica names only itself.
+    """
+    if workload.shape.replicas == 1:
+        embedded = [one for one in workload.requests().values() if one and one.origin.mode != "timelock"]
+        for earlier, later in itertools.pairwise(sorted(embedded, key=lambda one: min(one.end))):
+            assert max(earlier.end) < min(later.end), f"{earlier.origin} and {later.origin} have served at once"
+
+
 def await_timestamps(workload: Workload, pods: list[str], count: int = 3) -> set[str]:
     """Until a process in each of these pods has taken so many more; the modes of all that have taken any since."""
     before = {index: len(requests) for index, requests in workload.requests().items()}
@@ -179,14 +206,17 @@ def await_timestamps(workload: Workload, pods: list[str], count: int = 3) -> set
 
 @contextlib.contextmanager
 def workloads(cluster: Cluster, lab: Lab, folder: Path, *shapes: Shape, start: bool = True) -> Iterator[Workloads]:
-    """New services of these shapes under load, in a namespace that is removed after the block."""
-    namespace = new_name()
-    cluster.make_namespace(namespace)
-    try:
-        made = Workloads(cluster, lab, folder, [Workload(cluster, lab, namespace, new_name(), one) for one in shapes])
+    """New services of these shapes under load, in namespaces that are removed after the block."""
+    common = new_name()
+    namespaces = [new_name() if shape.needs_own_namespace else common for shape in shapes]
+    with contextlib.ExitStack() as stack:
+        for namespace in set(namespaces):
+            cluster.make_namespace(namespace)
+            stack.callback(cluster.remove_namespace, namespace)
+        placed = zip(namespaces, shapes, strict=True)
+        made = Workloads(cluster, lab, folder, [Workload(cluster, lab, at, new_name(), shape) for at, shape in placed])
+        stack.callback(made.pause_writers)
         made.load(2)
         if start:
             made.start()
         yield made
-    finally:
-        cluster.remove_namespace(namespace)

@@ -35,6 +35,9 @@ ADMIN = "admin"
 OPERATOR = "operator"
 """A user without any right until a RoleBinding gives some. Each user's context has its name."""
 
+NAMESPACE_LABEL = "lab.invalid/namespace"
+"""On a PersistentVolume that is removed with that namespace."""
+
 Found = TypeVar("Found")
 
 
@@ -154,6 +157,7 @@ class Cluster:
     def remove_namespace(self, name: str) -> None:
         """Begin to, whatever a failed test has left on its pods."""
         self.run("kubectl", "delete", "namespace", name, "--wait=false")
+        self.run("kubectl", "delete", "persistentvolumes", f"--selector={NAMESPACE_LABEL}={name}", "--wait=false")
         for pod in self.get("pods", "--namespace", name)["items"]:
             if pod["metadata"].get("finalizers"):
                 patch = ("--type=merge", '--patch={"metadata": {"finalizers": null}}')

@@ -18,7 +18,8 @@ from lab.journal import JournalError
 from lab.kubernetes import programs
 from lab.kubernetes.cluster import ADMIN, OPERATOR, Cluster
 from lab.kubernetes.lab import beside, write_inventory
-from lab.kubernetes.workload import CONFIG_MAP, DEPLOYMENT, SECRET, STATEFUL_SET, Shape, Workload
+from lab.kubernetes.shape import CONFIG_MAP, DEPLOYMENT, SECRET, STATEFUL_SET, Shape
+from lab.kubernetes.workload import Workload
 from lab.lab import Lab, NoLab, take_down
 from lab.layout import Layout
 from lab.verdict import judge

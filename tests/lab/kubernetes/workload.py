@@ -6,64 +6,45 @@
 from __future__ import annotations
 
 import base64
+import hashlib
 import json
 import shutil
-import sys
-from dataclasses import dataclass
 from pathlib import Path
 
 from lab import templates
-from lab.hosts.image import TESTS
 from lab.journal import Requests, read_file
-from lab.kubernetes import programs
-from lab.kubernetes.cluster import Cluster, until
+from lab.kubernetes.cluster import NAMESPACE_LABEL, Cluster, until
+from lab.kubernetes.pod import CONF, INSTALL, PORT, RUNTIME, TRUST_STORE, PodTemplate
+from lab.kubernetes.shape import DEPLOYMENT, LABELS, SECRET, STATEFUL_SET, Restarts, Shape, WritesBack
 from lab.lab import Lab
-from lab.layout import DEFAULT_VERSION, ServiceSettings
+from lab.layout import DEFAULT_VERSION, NO_QUORUM, ServiceSettings
 from lab.processes import Process
 from lab.service import Service
-
-DEPLOYMENT, STATEFUL_SET = "Deployment", "StatefulSet"
-CONFIG_MAP, SECRET = "ConfigMap", "Secret"
-PORT = 8080
-CONF = "/etc/service"
-INSTALL, RUNTIME = "install.yml", "runtime.yml"
-TRUST_STORE = Path("/etc/security/ca.pem")
-
-
-@dataclass(frozen=True)
-class Shape:
-    """`source`: the kind of object with the configuration. `runtime_file`: the runtime block has a key of its own.
-    `password_variable`: the file has `${DB_PASSWORD}`, which a Secret gives to the container's environment.
-
-    Several replicas have a leader block, with the pod's name as `${POD_NAME}`; in a Deployment with `${POD_IP}`.
-    """
-
-    kind: str = DEPLOYMENT
-    replicas: int = 2
-    source: str = CONFIG_MAP
-    sub_path: bool = False
-    runtime_file: bool = False
-    password_variable: bool = False
 
 
 class Workload(Service):
     """Its `nodes` are none: pods come and go. It has a database, and is in the cluster once it is applied."""
 
     def __init__(self, cluster: Cluster, lab: Lab, namespace: str, name: str, shape: Shape):
-        super().__init__(lab.layout, "", ServiceSettings(name, "kubernetes", leader=shape.replicas > 1))
+        super().__init__(lab.layout, "", ServiceSettings(name, "kubernetes", leader=shape.has_leader_block))
         self.cluster = cluster
         self.namespace = namespace
         self.shape = shape
         self.unit = f"{shape.kind.lower()}/{name}"
-        self.source = f"{shape.source.lower()}/{name}"
         self.trust_store = lab.layout.services / name / "security" / TRUST_STORE.name
         """The file on this machine that its pods have as TRUST_STORE."""
 
-        for folder in (lab.layout.shared(name), self.trust_store.parent, lab.layout.journal):
+        for folder in (lab.layout.shared(name), self.trust_store.parent, lab.layout.journal / name):
             folder.mkdir(parents=True, exist_ok=True)
+            if shape.restricted:
+                folder.chmod(0o777)
         shutil.copyfile(lab.layout.trust_store, self.trust_store)
         self.files = self._files(lab.make_database(self.settings))
         """The configuration before any migration, by key."""
+
+        source = f"{name}-{digest(json.dumps(self.files))}" if shape.hashed_name else name
+        self.source = f"{shape.source.lower()}/{source}"
+        self._template = PodTemplate(lab.layout, name, shape, source, self.trust_store.parent)
 
     def _files(self, key_value_service: str) -> dict[str, str]:
         if self.shape.password_variable:
@@ -94,76 +75,66 @@ class Workload(Service):
 
     def manifests(self) -> list[dict]:
         """As its repository has them: the configuration first, the workload last."""
-        content = {"stringData" if self.shape.source == SECRET else "data": dict(self.files)}
-        objects = [self.object("v1", self.shape.source, self.name, **content)]
-        if self.shape.password_variable:
+        shape, writer = self.shape, self.shape.writer
+        data = self.files
+        if shape.source == SECRET:
+            data = {key: base64.b64encode(text.encode()).decode() for key, text in data.items()}
+        objects = [self.object("v1", shape.source, self._template.source, data=dict(data))]
+        if shape.password_variable:
             password = {"password": self.settings.password}
             objects.append(self.object("v1", SECRET, f"{self.name}-db", stringData=password))
         labels = {"app": self.name}
         template = {"metadata": {"labels": labels}, "spec": self.pod()}
-        spec = {"replicas": self.shape.replicas, "selector": {"matchLabels": dict(labels)}, "template": template}
-        if self.shape.kind == STATEFUL_SET:
-            # No pod is ready without a quorum.
-            spec |= {"serviceName": self.name, "podManagementPolicy": "Parallel"}
-        elif not self.settings.leader:
-            spec["strategy"] = {"type": "Recreate"}
-        return [*objects, self.object("apps/v1", self.shape.kind, self.name, spec=spec)]
+        spec = {"replicas": shape.replicas, "selector": {"matchLabels": dict(labels)}, "template": template}
+        if shape.kind == STATEFUL_SET:
+            spec["serviceName"] = self.name
+        if shape.pod_policy:
+            spec["podManagementPolicy"] = shape.pod_policy
+        if shape.strategy:
+            spec["updateStrategy" if shape.kind == STATEFUL_SET else "strategy"] = {"type": shape.strategy}
+        workload = self.object("apps/v1", shape.kind, self.name, spec=spec)
+        if isinstance(writer, Restarts) and writer.annotated:
+            workload["metadata"]["annotations"] = {"reloader.stakater.com/auto": "true"}
+        if isinstance(writer, WritesBack) and writer.tool:
+            for written in (objects[0], workload) if writer.everything else objects[:1]:
+                written["metadata"]["labels"] = {LABELS[writer.tool]: "true"}
+        return [*objects, workload]
+
+    def _surroundings(self) -> list[dict]:
+        """What the cluster's administrator has made for it."""
+        shape, objects = self.shape, []
+        if shape.quota:
+            secrets = (shape.source == SECRET) + shape.password_variable + shape.quota.spare_secrets
+            hard = {"pods": shape.replicas + shape.quota.spare_pods, "secrets": secrets, "requests.memory": "1Gi"}
+            objects.append(self.object("v1", "ResourceQuota", self.name, spec={"hard": hard}))
+        if shape.restricted:
+            enforced = {"name": self.namespace, "labels": {"pod-security.kubernetes.io/enforce": "restricted"}}
+            objects.append({"apiVersion": "v1", "kind": "Namespace", "metadata": enforced})
+            for name, folder in self._template.folders().items():
+                objects += self._claimed(name, folder)
+        return objects
+
+    def _claimed(self, name: str, folder: dict) -> list[dict]:
+        both, size = {"accessModes": ["ReadWriteMany"], "storageClassName": ""}, {"storage": "1Gi"}
+        volume = {
+            "apiVersion": "v1", "kind": "PersistentVolume",
+            "metadata": {"name": name, "labels": {NAMESPACE_LABEL: self.namespace}},
+            "spec": {**both, "capacity": size, "hostPath": folder, "persistentVolumeReclaimPolicy": "Retain"},
+        }  # fmt: skip
+        claim = {**both, "volumeName": name, "resources": {"requests": size}}
+        return [volume, self.object("v1", "PersistentVolumeClaim", name, spec=claim)]
 
     def object(self, version: str, kind: str, name: str, **content: object) -> dict:
         """One in its namespace."""
         return {"apiVersion": version, "kind": kind, "metadata": {"name": name, "namespace": self.namespace}, **content}
 
     def pod(self) -> dict:
-        """The `spec` of one. Python, its libraries and the lab's code are this machine's."""
-        compiled = sys.pycache_prefix or str(self._layout.folder / "compiled")
-        read = sorted({"/usr", str(TESTS), *(one for one in (sys.prefix, sys.base_prefix) if one != "/usr")})
-        written = [str(self._layout.journal), str(self._layout.shared(self.name)), compiled]
-        places = {**{one: one for one in (*read, *written)}, str(TRUST_STORE.parent): str(self.trust_store.parent)}
-        volumes, mounts = [self._volume()], self._mounts()
-        for number, (place, outside) in enumerate(places.items()):
-            volumes.append({"name": f"lab-{number}", "hostPath": {"path": outside, "type": "DirectoryOrCreate"}})
-            mounts.append({"name": f"lab-{number}", "mountPath": place, "readOnly": place not in written})
-        container = {
-            "name": "service", "image": programs.IMAGE, "imagePullPolicy": "Never", "command": self._command(),
-            "env": self._environment(compiled), "ports": [{"containerPort": PORT}], "volumeMounts": mounts,
-            "readinessProbe": {
-                "httpGet": {"path": "/health", "port": PORT}, "periodSeconds": 1, "timeoutSeconds": 30,
-                "failureThreshold": 5,
-            },
-        }  # fmt: skip
-        return {"containers": [container], "volumes": volumes, "dnsPolicy": "Default"}
+        """The `spec` of one."""
+        return self._template.spec()
 
-    def _volume(self) -> dict:
-        if self.shape.source == SECRET:
-            return {"name": "config", "secret": {"secretName": self.name}}
-        return {"name": "config", "configMap": {"name": self.name}}
-
-    def _mounts(self) -> list[dict]:
-        if self.shape.sub_path:
-            return [{"name": "config", "mountPath": f"{CONF}/{key}", "subPath": key} for key in self.files]
-        return [{"name": "config", "mountPath": CONF}]
-
-    def _command(self) -> list[str]:
-        options = {
-            "config": f"{CONF}/{INSTALL}", **({"runtime": f"{CONF}/{RUNTIME}"} if self.shape.runtime_file else {}),
-            "service": self.name, "node": "$(POD_NAME)", "shared": self._layout.shared(self.name),
-            "journal": self._layout.journal, "listen": "$(POD_IP)", "reached-at": f"http://$(POD_IP):{PORT}",
-        }  # fmt: skip
-        words = [word for name, value in options.items() for word in (f"--{name}", str(value))]
-        return [programs.INIT, "--", sys.executable, "-m", "lab.node", "--substitute", *words]
-
-    def _environment(self, compiled: str) -> list[dict]:
-        fields = {"POD_NAME": "metadata.name", "POD_IP": "status.podIP"}
-        variables = [{"name": name, "valueFrom": {"fieldRef": {"fieldPath": path}}} for name, path in fields.items()]
-        variables += [{"name": "PYTHONPATH", "value": str(TESTS)}, {"name": "PYTHONPYCACHEPREFIX", "value": compiled}]
-        if self.shape.password_variable:
-            key = {"secretKeyRef": {"name": f"{self.name}-db", "key": "password"}}
-            variables.append({"name": "DB_PASSWORD", "valueFrom": key})
-        return variables
-
-    def kubectl(self, *arguments: str) -> str:
+    def kubectl(self, *arguments: str, given: str = "") -> str:
         """In its namespace. Raises RuntimeError."""
-        return self.cluster.run("kubectl", "--namespace", self.namespace, *arguments)
+        return self.cluster.run("kubectl", "--namespace", self.namespace, *arguments, given=given)
 
     def get(self, *arguments: str) -> dict:
         return json.loads(self.kubectl("get", "--output=json", *arguments))
@@ -172,12 +143,18 @@ class Workload(Service):
         return self.get("pods", f"--selector=app={self.name}")["items"]
 
     def start(self) -> None:
-        """`kubectl apply` of its manifests."""
-        self.cluster.apply(*self.manifests())
+        """`kubectl apply` of its manifests.
+
+        Ordered pods would never come to a quorum. They need none until `wait_healthy` has seen them all.
+        """
+        if self.shape.is_ordered and not self.requests():
+            self.need_no_quorum()
+        self.cluster.apply(*self._surroundings(), *self.manifests())
 
     def wait_healthy(self) -> None:
         """Until it has the pods of its shape, all ready, and no other. Raises RuntimeError."""
         until(lambda: [*map(is_ready, self.pods())] == [True] * self.shape.replicas, self.described)
+        (self._layout.shared(self.name) / NO_QUORUM).unlink(missing_ok=True)
 
     def described(self) -> str:
         events = self.kubectl("events").splitlines()[-15:]
@@ -185,7 +162,10 @@ class Workload(Service):
 
     def configuration(self) -> dict[str, str]:
         """As the cluster has it now, by key."""
-        data = self.get(self.source)["data"]
+        return self.decoded(self.get(self.source)["data"])
+
+    def decoded(self, data: dict[str, str]) -> dict[str, str]:
+        """The texts in the `data` of its source."""
         if self.shape.source == SECRET:
             return {key: base64.b64decode(value).decode() for key, value in data.items()}
         return data
@@ -198,6 +178,10 @@ class Workload(Service):
     def processes(self) -> list[Process]:
         """Those that run in its pods, whatever the API says."""
         return self.cluster.processes(self.name)
+
+
+def digest(text: str) -> str:
+    return hashlib.sha256(text.encode()).hexdigest()[:10]
 
 
 def is_ready(pod: dict) -> bool:

@@ -1,0 +1,138 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The pod of a workload. Python, its libraries and the lab's code are this machine's."""
+
+from __future__ import annotations
+
+import sys
+from dataclasses import dataclass
+from pathlib import Path
+
+from lab.hosts.image import TESTS
+from lab.kubernetes import programs
+from lab.kubernetes.shape import NATIVE, PLAIN, SECRET, Shape
+from lab.layout import Layout
+
+CONTAINER = "service"
+PORT = 8080
+CONF = "/etc/service"
+INSTALL, RUNTIME = "install.yml", "runtime.yml"
+TRUST_STORE = Path("/etc/security/ca.pem")
+
+_NOT_ROOT = {"runAsNonRoot": True, "runAsUser": 1001, "runAsGroup": 1001, "seccompProfile": {"type": "RuntimeDefault"}}
+_NO_PRIVILEGES = {"allowPrivilegeEscalation": False, "readOnlyRootFilesystem": True, "capabilities": {"drop": ["ALL"]}}
+_FAIL_AT_FIRST = 'echo >>/tries/count; [ "$(wc -l </tries/count)" -gt {failures} ]'
+
+
+@dataclass(frozen=True)
+class PodTemplate:
+    """That of the service `name`, whose configuration is in the object `source`.
+
+    `security` is the folder on this machine with its trust store.
+    """
+
+    layout: Layout
+    name: str
+    shape: Shape
+    source: str
+    security: Path
+
+    def spec(self) -> dict:
+        shape = self.shape
+        probe = {"httpGet": {"path": "/health", "port": PORT}, "periodSeconds": 1, "timeoutSeconds": 30}
+        service = self._container(
+            CONTAINER, command=self._command(), env=self._environment(), ports=[{"containerPort": PORT}],
+            volumeMounts=[*self._configuration_mounts(), *self._mounts()],
+            readinessProbe={**probe, "failureThreshold": 5},
+        )  # fmt: skip
+        if shape.pre_stop_seconds:
+            service["lifecycle"] = {"preStop": {"sleep": {"seconds": shape.pre_stop_seconds}}}
+        spec = {"containers": [service], "volumes": [self._configuration(), *self._volumes()], "dnsPolicy": "Default"}
+        if shape.sidecar == PLAIN:
+            spec["containers"].insert(0, self._container("metrics"))
+        if shape.sidecar == NATIVE:
+            spec["initContainers"] = [self._container("logs", restartPolicy="Always")]
+        if shape.init_failures is not None:
+            mounts = [*self._mounts(), {"name": "tries", "mountPath": "/tries"}]
+            command = ["/bin/sh", "-c", _FAIL_AT_FIRST.format(failures=shape.init_failures)]
+            spec.setdefault("initContainers", []).append(self._container("wait", command=command, volumeMounts=mounts))
+            spec["volumes"].append({"name": "tries", "emptyDir": {}})
+        if shape.grace_seconds is not None:
+            spec["terminationGracePeriodSeconds"] = shape.grace_seconds
+        if shape.restricted:
+            spec["securityContext"] = dict(_NOT_ROOT)
+        return spec
+
+    def folders(self) -> dict[str, dict]:
+        """The `hostPath` of each folder of this machine that it has, by the name of its volume.
+
+        A restricted pod may have no such volume. It has claims of these names.
+        """
+        paths = self._places().values()
+        return {self._volume(number): {"path": path, "type": "DirectoryOrCreate"} for number, path in enumerate(paths)}
+
+    def _container(self, name: str, **content: object) -> dict:
+        container = {"name": name, "image": programs.IMAGE, "imagePullPolicy": "Never", **content}
+        if self.shape.restricted:
+            container["securityContext"] = dict(_NO_PRIVILEGES)
+        if self.shape.quota:
+            container["resources"] = {"requests": {"memory": "16Mi"}}
+        return container
+
+    @property
+    def _compiled(self) -> str:
+        return sys.pycache_prefix or str(self.layout.folder / "compiled")
+
+    @property
+    def _written(self) -> list[str]:
+        return [str(self.layout.journal), str(self.layout.shared(self.name)), self._compiled]
+
+    def _places(self) -> dict[str, str]:
+        read = sorted({"/usr", str(TESTS), sys.prefix, sys.base_prefix})
+        return {**{one: one for one in (*read, *self._written)}, str(TRUST_STORE.parent): str(self.security)}
+
+    def _volume(self, number: int) -> str:
+        return f"{self.name}-lab-{number}"
+
+    def _volumes(self) -> list[dict]:
+        if self.shape.restricted:
+            return [{"name": name, "persistentVolumeClaim": {"claimName": name}} for name in self.folders()]
+        return [{"name": name, "hostPath": folder} for name, folder in self.folders().items()]
+
+    def _mounts(self) -> list[dict]:
+        return [
+            {"name": self._volume(number), "mountPath": place, "readOnly": place not in self._written}
+            for number, place in enumerate(self._places())
+        ]
+
+    def _configuration(self) -> dict:
+        if self.shape.source == SECRET:
+            return {"name": "config", "secret": {"secretName": self.source}}
+        return {"name": "config", "configMap": {"name": self.source}}
+
+    def _configuration_mounts(self) -> list[dict]:
+        if self.shape.sub_path:
+            keys = (INSTALL, RUNTIME) if self.shape.runtime_file else (INSTALL,)
+            return [{"name": "config", "mountPath": f"{CONF}/{key}", "subPath": key} for key in keys]
+        return [{"name": "config", "mountPath": CONF}]
+
+    def _command(self) -> list[str]:
+        options = {
+            "config": f"{CONF}/{INSTALL}", **({"runtime": f"{CONF}/{RUNTIME}"} if self.shape.runtime_file else {}),
+            "service": self.name, "node": "$(POD_NAME)", "shared": self.layout.shared(self.name),
+            "journal": self.layout.journal, "listen": "$(POD_IP)", "reached-at": f"http://$(POD_IP):{PORT}",
+            "start-seconds": self.shape.start_seconds,
+        }  # fmt: skip
+        words = [word for name, value in options.items() for word in (f"--{name}", str(value))]
+        return [programs.INIT, "--", sys.executable, "-m", "lab.node", "--substitute", *words]
+
+    def _environment(self) -> list[dict]:
+        fields = {"POD_NAME": "metadata.name", "POD_IP": "status.podIP"}
+        values = {"PYTHONPATH": str(TESTS), "PYTHONPYCACHEPREFIX": self._compiled}
+        variables = [{"name": name, "valueFrom": {"fieldRef": {"fieldPath": path}}} for name, path in fields.items()]
+        variables += [{"name": name, "value": value} for name, value in values.items()]
+        if self.shape.password_variable:
+            key = {"secretKeyRef": {"name": f"{self.name}-db", "key": "password"}}
+            variables.append({"name": "DB_PASSWORD", "valueFrom": key})
+        return variables

@@ -1,0 +1,103 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What tells one workload from another. Whatever a shape does not say is Kubernetes' default."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+DEPLOYMENT, STATEFUL_SET = "Deployment", "StatefulSet"
+CONFIG_MAP, SECRET = "ConfigMap", "Secret"
+RECREATE, ON_DELETE = "Recreate", "OnDelete"
+PARALLEL = "Parallel"
+PLAIN, NATIVE = "plain", "native"
+
+LABELS = {
+    "argocd": "argocd.argoproj.io/instance",
+    "flux": "kustomize.toolkit.fluxcd.io/name",
+    "external-secrets": "reconcile.external-secrets.io/managed",
+}
+"""What each of these tools puts on the objects that it writes."""
+
+
+@dataclass(frozen=True)
+class Restarts:
+    """A writer like Reloader: so many `seconds` after each change of the configuration, it sets a variable in the pod
+    template. `annotated`: the workload has Reloader's annotation.
+    """
+
+    seconds: float = 1
+    annotated: bool = True
+    manager: str = "Reloader"
+
+
+@dataclass(frozen=True)
+class WritesBack:
+    """A writer that undoes each change of the configuration so many `seconds` later, as the field `manager`.
+
+    It applies the configuration, or replaces `everything`. What it writes has the label of its `tool`, one of LABELS,
+    if it has one. With `times` it gives up after so many writes.
+    """
+
+    seconds: float = 1
+    everything: bool = False
+    tool: str = ""
+    manager: str = "reconciler"
+    times: int | None = None
+
+
+@dataclass(frozen=True)
+class Quota:
+    """A ResourceQuota with room for so many more than the workload has. It wants requests of each container."""
+
+    spare_pods: int = 0
+    spare_secrets: int = 5
+
+
+@dataclass(frozen=True)
+class Shape:
+    """Several replicas have a leader block, with the pod's name as `${POD_NAME}`; in a Deployment with `${POD_IP}`."""
+
+    kind: str = DEPLOYMENT
+    replicas: int = 2
+    source: str = CONFIG_MAP
+    """The kind of object with the configuration."""
+    sub_path: bool = False
+    runtime_file: bool = False
+    """The runtime block has a key of its own."""
+    password_variable: bool = False
+    """The file has `${DB_PASSWORD}`, which a Secret gives to the container's environment."""
+    hashed_name: bool = False
+    """The name of the source ends with a hash of its content, as Kustomize makes it."""
+    leader: bool = False
+    """Even a single replica has a leader block."""
+    strategy: str = ""
+    """RECREATE for a Deployment, or ON_DELETE for a StatefulSet."""
+    pod_policy: str = ""
+    """PARALLEL, for a StatefulSet."""
+    init_failures: int | None = None
+    """Each pod has an init container, which fails so often before it succeeds."""
+    sidecar: str = ""
+    """PLAIN is a container before that of the service. NATIVE is an init container that keeps running."""
+    grace_seconds: int | None = None
+    pre_stop_seconds: int = 0
+    """For so long the service goes on after its pod was told to end."""
+    start_seconds: int = 0
+    restricted: bool = False
+    """Its namespace enforces the Pod Security Standard `restricted`."""
+    quota: Quota | None = None
+    writer: Restarts | WritesBack | None = None
+
+    @property
+    def has_leader_block(self) -> bool:
+        return self.leader or self.replicas > 1
+
+    @property
+    def is_ordered(self) -> bool:
+        """Whether a pod is made only when those before it are ready."""
+        return self.kind == STATEFUL_SET and self.pod_policy != PARALLEL
+
+    @property
+    def needs_own_namespace(self) -> bool:
+        return self.restricted or self.quota is not None
