@@ -10,6 +10,7 @@ import shutil
 import signal
 import sys
 import tempfile
+from collections import Counter
 from pathlib import Path
 
 import psycopg
@@ -122,6 +123,14 @@ def pytest_collection_modifyitems(config, items):
     items[:] = [item for item in items if _part(item) in wanted]
     order = {name: position for position, name in enumerate(LONGEST_FIRST)}
     items.sort(key=lambda item: order.get(item.path.stem, len(order)))
+
+
+def pytest_terminal_summary(terminalreporter):
+    """How often each outcome came, of the tests that record one."""
+    reports = [report for result in ("passed", "failed") for report in terminalreporter.stats.get(result, [])]
+    told = [(value, report.outcome) for report in reports for key, value in report.user_properties if key == "outcome"]
+    for (outcome, result), count in Counter(told).most_common():
+        terminalreporter.write_line(f"{count:4} {result}: {outcome}")
 
 
 class Database:

@@ -33,10 +33,10 @@ def fail(node: Node, text: str = "serversList", lacking: bool = False) -> None:
     _before_start(node, f"{'! ' * lacking}{_has(node, text)} && echo {CAUSE} && exit 1")
 
 
-def hang(node: Node, flag: Path) -> None:
-    """Its process lives and never serves, if its configuration is for TimeLock. Such a start writes `flag`."""
+def hang(node: Node, flag: Path, text: str = "serversList") -> None:
+    """Its process lives and never serves, if its configuration has that text. Such a start writes `flag`."""
     started = f'setsid {node.command()} --start-seconds 3600 >/dev/null 2>&1 </dev/null & echo $! >"$PID_FILE"'
-    _before_start(node, f"if {_has(node, 'serversList')}; then {started}; : >{flag}; exit; fi")
+    _before_start(node, f"if {_has(node, text)}; then {started}; : >{flag}; exit; fi")
 
 
 def break_start(node: Node) -> None:
