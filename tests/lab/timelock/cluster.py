@@ -228,8 +228,9 @@ class Cluster:
             command.remove("-S")
             environment.update(wrong_clock.environment(self._settings["clock_ahead"]))
             environment["PYTHONPATH"] += os.pathsep + TESTS
+        # Not setsid, which a Python that was built for an old C library lacks.
         pid = os.posix_spawn(
-            sys.executable, command, environment, setsid=True,
+            sys.executable, command, environment, setpgroup=0,
             file_actions=[(os.POSIX_SPAWN_OPEN, 0, os.devnull, os.O_RDONLY, 0),
                           (os.POSIX_SPAWN_OPEN, 1, log, append, 0o644), (os.POSIX_SPAWN_DUP2, 1, 2)])
         process = processes.identify(pid)
