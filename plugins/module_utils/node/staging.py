@@ -89,7 +89,12 @@ def is_staged(beside: Beside, about: dict, content: bytes) -> bool:
 
 
 def stage(beside: Beside, about: dict, content: bytes) -> None:
-    """Lay the new file beside the old one. A file without its note counts as nothing staged."""
+    """Lay the new file beside the old one. A file without its note counts as nothing staged.
+
+    The files of the outage get the old one's owner. That is tried now, on an empty one.
+    """
+    disk.prepare(beside.next, b"", disk.Ownership(0o600, about["uid"], about["gid"]))
+    disk.discard(beside.next)
     disk.discard(beside.staged_about)
     disk.write(beside.staged, content, disk.private())
     disk.write_json(beside.staged_about, about)

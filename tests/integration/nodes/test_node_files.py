@@ -172,6 +172,19 @@ def test_a_folder_s_default_access_list_lets_nobody_read_more(host, states):
 
 
 @as_root
+def test_an_owner_that_no_new_file_can_be_given_is_refused_before_the_stop(host, monkeypatch):
+    """As on a file system that takes root for nobody."""
+
+    def refuse(*_arguments):
+        raise OSError(errno.EPERM, os.strerror(errno.EPERM))
+
+    os.chown(host.config, 4711, 4711)
+    monkeypatch.setattr(os, "fchown", refuse)
+    result = host.stage()
+    assert result["failed"] and result["code"] == "config-not-writable", result
+
+
+@as_root
 def test_an_access_list_that_cannot_be_kept_is_refused_and_the_configuration_stays(host, monkeypatch):
     os.setxattr(host.config, ACL, FOR_ONE)
     host.stage()
