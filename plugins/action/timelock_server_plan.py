@@ -6,8 +6,6 @@
 
 from __future__ import annotations
 
-from ansible.utils.display import Display
-
 from ..module_utils.operations.timelock_server_plan import timelock_server_plan
 from ..module_utils.planning.ansible_errors import unread_host
 from ..module_utils.refusal import Refusal
@@ -33,7 +31,4 @@ class ActionModule(OperationAction):
     def perform(self, task_vars: dict) -> dict:
         """The plan, or a refusal if an internal variable is set or a server has not answered."""
         refusal = refuse_internal(self._loader) or _unread_server(task_vars)
-        result = refusal.result() if refusal else super().perform(task_vars)
-        for caution in result.get("cautions", []):
-            Display().warning(caution)
-        return result
+        return refusal.result() if refusal else super().perform(task_vars)

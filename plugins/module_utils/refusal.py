@@ -146,6 +146,9 @@ CODES = {
         "Check host, port and TLS of the store, and that it runs. To connect otherwise than the service does, set"
         " atlasdb_kvs_overrides.",
     ),
+    "kvs-rejected": Code(
+        "prepare", "Have the database's administrator remove the cause, such as a trigger, for the time of the run."
+    ),
     "kvs-denied": Code(
         "plan", "Give the login the rights that are named, or correct user and password in atlasdb_kvs_overrides."
     ),

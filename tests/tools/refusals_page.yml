@@ -186,9 +186,13 @@ Where timestamps come from:
 
 The store:
   kvs-unreachable: |
-    *Plan, window.* The store does not answer, answers with an error, or has too few replicas up. Or the controller
-    lacks [the files to verify its certificate](inventory.md#tls). In the window the nodes [stay
+    *Plan, window.* The store does not answer, has too few replicas up, or has an error that may pass by itself. Or the
+    controller lacks [the files to verify its certificate](inventory.md#tls). In the window the nodes [stay
     held](runbook.md#the-store-cannot-be-read) until it can be read.
+  kvs-rejected: |
+    *Plan, prepare, window.* The store answers with an error that does not pass by itself, such as that of a trigger, a
+    constraint or a full disk. The message has the server's words, and the run does not wait. Or the service's sessions
+    are read-only (`default_transaction_read_only`), so that a node would not start again.
   kvs-denied: |
     The login is refused, or lacks [a right](privileges.md) that the run would need. The message has the `GRANT`. *In
     the window, on Cassandra*, a node that was down may not know the rights yet: run `nodetool repair --full
@@ -232,7 +236,7 @@ The fence:
     message names.
   fence-shared: |
     Something else uses the old login too, and would be shut out as well: another service, a session in another
-    database, or on Cassandra rights in other keyspaces.
+    database, a standby or subscriber, or on Cassandra rights in other keyspaces.
   fence-changed: |
     The service has a fence, or an unfinished run has begun one, and `atlasdb_kvs_new_login` says something else now.
     Nodes would get a login that is shut out. Or the variable was set after a run had started nodes with the old login.
@@ -405,6 +409,7 @@ The nodes and their proofs:
     whether it is or not. Causes:
 
     - a wrong unit, port or store address;
+    - PostgreSQL's `idle_session_timeout`, which ends the sessions of an idle node;
     - a [pooler](inventory.md#postgresql-behind-a-pooler) that does not list its clients, and whose hosts are not in
       `postgres_poolers`;
     - an entry of `timelock_ignore_sessions` that matches the nodes' own sessions. `timelock_accept_unproven` lets it

@@ -171,7 +171,7 @@ def _look_at_store(named: dict, params: dict, ahead: dict, fleet: Fleet) -> dict
             of_ports = store.other_ports({split(end)[1] for node in nodes for end in node.process.connected})
             view.update(sessions_of(store, named["ignore_sessions"], params["host_looks"]))
             view.update(describe_store(store))
-            view["replication"] += map(asdict, of_ports)
+            view["replication"] += map(asdict, of_ports + store.hindrances())
             view["punches"] = read_punches(store, nodes, params["history_hours"], ahead)
             view["elsewhere"] = store.records_elsewhere([node.name for node in nodes])
             if new or (view["record"] or {}).get("fence"):

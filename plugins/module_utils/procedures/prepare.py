@@ -9,9 +9,12 @@ from __future__ import annotations
 import time
 
 from ..operations.kvs_sessions_info import kvs_sessions_info
-from ..planning.facts import NEW_LIST, RENAME
+from ..operations.timestamp_trial import timestamp_trial
+from ..planning.checks.client_migration import AUTOMATED
+from ..planning.facts import MIGRATE, NEW_LIST, RENAME, REVERSE
 from ..run.operation import Result
 from ..stores.clients.sessions import HOSTS
+from ..stores.interface import INVALIDATE, LET_IN, OPEN, RESTORE, SHUT_OUT
 from .checks.migration import proofs_of_nodes, require_planned, require_timelock_above
 from .checks.rollback import require_same_procedure
 from .coordinator import Coordinator, ask_timelock, update_record
@@ -47,7 +50,7 @@ def _require_others_gone(caller: Coordinator, known: Known) -> None:
 
 
 def prepare(caller: Coordinator, given: Given) -> Intent:
-    """Record the intent, check that TimeLock serves the namespace, and give the nodes their ``parts``."""
+    """Record the intent, try the store and TimeLock, and give the nodes their ``parts``."""
     known, intent = given.known, caller.begin(Intent())
     require_same_procedure(given.lock.document if given.lock else {}, known.direction)
     (prepare_list if known.direction == NEW_LIST else _prepare_outage)(caller, given, intent)
@@ -62,6 +65,8 @@ def _prepare_outage(caller: Coordinator, given: Given, intent: Intent) -> None:
     """
     known, plan = given.known, given.plan
     intent.document = update_record(caller, known, changes=_intent(known))["document"]
+    if known.direction in (MIGRATE, REVERSE):
+        _try_the_store(caller, known)
     if plan.rehearsal:
         return
     if plan.highest_issued is None:
@@ -70,6 +75,28 @@ def _prepare_outage(caller: Coordinator, given: Given, intent: Intent) -> None:
         intent.idle = vars(idle_period(known, answer))
     if known.direction == RENAME:
         ask_timelock(caller, known)
+
+
+def _try_the_store(caller: Coordinator, known: Known) -> None:
+    """Refuse if the store rejects what the run cannot do without, and warn if it rejects what the run may need."""
+    plan, kvs = known.plan, known.kvs
+    changes = [SHUT_OUT, INVALIDATE, RESTORE, LET_IN, OPEN]
+    if known.direction == REVERSE:
+        changes = [RESTORE, LET_IN, OPEN]
+        # The nodes serve before the store is opened, so that must not keep a service down.
+        is_urgent = plan.down or plan.resuming or plan.highest_issued is not None
+        needed = [RESTORE, LET_IN] if is_urgent else changes
+    elif plan.rehearsal:
+        needed = []
+    elif plan.migration == AUTOMATED and kvs.get("service_user") not in (None, kvs.get("user")):
+        needed = [SHUT_OUT]  # the client invalidates, with another login than is tried
+    else:
+        needed = [SHUT_OUT, INVALIDATE]
+    highest = max(int(number or 0) for number in (plan.bound, plan.backup, plan.fresh_timestamp, plan.highest_issued))
+    timestamp_trial(
+        caller, kvs=kvs, service=known.service, changes=changes, needed=needed, bound=highest + int(known.margin),
+        login=(plan.fence or {}).get("old"),
+    )  # fmt: skip
 
 
 def _intent(known: Known) -> Result:

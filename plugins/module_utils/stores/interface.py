@@ -16,6 +16,9 @@ from .punch import ROWS_OF_A_TIME, ROWS_OF_MINUTES, Punch, millis_of, newest_of
 STORE_AWAY = "kvs-unreachable"
 """The code of a refusal that may pass by itself."""
 
+REJECTED = "kvs-rejected"
+"""The code of an error with which the store has answered, and would answer again."""
+
 PUNCH_TABLE = "punch table"
 """The source in ``Store.corroboration`` that clients write to, whichever timestamp service they use."""
 
@@ -44,7 +47,8 @@ class Change:
 ANY_RUN = "any run"
 WAY_BACK = "way back"
 THE_STORE = "the store"
-"""What a Finding concerns: a run that writes to the store, a way back, or the store as it is."""
+IDLE_SESSIONS = "idle sessions"
+"""What a Finding concerns: a run that writes to the store, a way back, the store as it is, or who is seen there."""
 
 
 @dataclass(frozen=True)
@@ -55,6 +59,31 @@ class Finding:
     found: str
     do: str | None = None
     code: str | None = None
+
+
+SHUT_OUT, INVALIDATE, RESTORE, LET_IN, OPEN = "shut out", "invalidate", "restore", "let in", "open"
+"""The changes that a migration and its rollback make, in this order."""
+
+
+@dataclass(frozen=True)
+class Trial:
+    """The ``changes`` to try, one after the other. ``bound`` is the one to restore, and ``login`` that of a fence."""
+
+    changes: tuple[str, ...]
+    bound: int
+    login: str | None = None
+
+
+@dataclass(frozen=True)
+class Obstacle:
+    """The first ``change`` of a Trial that the store does not take, and why."""
+
+    change: str
+    refusal: Refusal
+
+
+class Untried(Refusal):
+    """A trial has given way to the serving nodes, and shows nothing."""
 
 
 @dataclass(frozen=True)
@@ -83,6 +112,7 @@ class LoginState:
 
     ``missing_rights`` are the statements that would let our login change this one and make its sessions harmless.
     ``elsewhere`` names other databases in which it has sessions, or other keyspaces in which it has rights.
+    ``replicas`` names the standbys, subscribers and backups that are connected with it; None if it may not replicate.
     """
 
     enabled: bool
@@ -90,6 +120,7 @@ class LoginState:
     own: bool
     missing_rights: list
     elsewhere: list
+    replicas: list | None = None
 
     def counts_as_enabled(self, wanted: bool) -> bool:
         """Whether the login counts as enabled. A half-changed login counts as the opposite of ``wanted``."""
@@ -106,7 +137,10 @@ class LoginChange:
 
 
 class Store:
-    """A key-value service. Every method may raise Refusal ``kvs-unreachable``, ``kvs-denied`` or ``kvs-lock-held``."""
+    """A key-value service.
+
+    Every method may raise Refusal ``kvs-unreachable``, ``kvs-rejected``, ``kvs-denied`` or ``kvs-lock-held``.
+    """
 
     ends_sessions = False
     """Whether shutting out a login ends its sessions. Otherwise they stay open without any rights."""
@@ -164,6 +198,17 @@ class Store:
     def replication(self) -> list[Finding]:
         """What standbys, subscribers, and what the server withholds, mean for a run. Writes nothing."""
         return []
+
+    def hindrances(self) -> list[Finding]:
+        """What a plan must say of the triggers and settings that may hinder a run or its nodes. Writes nothing."""
+        return []
+
+    def try_changes(self, trial: Trial) -> Obstacle | None:
+        """Send the statements of the ``trial`` in a way that cannot change anything, whatever dies when.
+
+        Nodes may serve meanwhile. Raises Untried where they would have to wait.
+        """
+        raise NotImplementedError
 
     def other_ports(self, used: set[int]) -> list[Finding]:
         """What a plan must say if the nodes reach the store by other ports than we do; they are connected to ``used``.

@@ -8,7 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from ansible.utils.display import Display
+
 from ...module_utils.operations.handover_record import handover_record
+from ...module_utils.printable import printable
 from ...module_utils.refusal import Refusal
 from ...module_utils.run.holder import holder_gone, holder_of_worker
 from ...module_utils.run.operation import Call, Caller, Result
@@ -16,7 +19,10 @@ from .journalled import TaskJournal
 
 
 class TaskCaller(Caller):
-    """Writes each call into the ``journal``, if the task has one. ``run`` runs it where the task is delegated to."""
+    """Writes each call into the ``journal``, if the task has one, and warns of the ``cautions`` in its result.
+
+    ``run`` runs a call where the task is delegated to.
+    """
 
     def __init__(self, check_mode: bool, journal: TaskJournal | None, run: Callable[[Call], Result]) -> None:
         super().__init__(check_mode)
@@ -25,9 +31,11 @@ class TaskCaller(Caller):
 
     def perform(self, call: Call) -> Result:
         run = self._run_as_holder if call.module == handover_record.__name__ else self._run
-        if self._journal is None:
-            return run(call)
-        return self._journal.around(call.module, call.arguments, lambda: run(call), call.step)
+        journal = self._journal
+        result = journal.around(call.module, call.arguments, lambda: run(call), call.step) if journal else run(call)
+        for caution in result.get("cautions", []):
+            Display().warning(printable(caution))
+        return result
 
     def _run_as_holder(self, call: Call) -> Result:
         """Write the record with what only the controller knows. Take the lock over from a dead run of this machine."""

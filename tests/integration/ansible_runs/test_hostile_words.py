@@ -53,7 +53,7 @@ def test_an_error_of_the_database_is_told_in_a_sentence_whatever_it_says(databas
     )
     before = database.dump()
     refusal = refused(opened(database.kvs).invalidate, 1010001, None)
-    assert refusal.code == "kvs-unreachable" and r"\x1b[2J\x1b]0;owned\x07{{ 7 * 7 }}xxx" in refusal.found
+    assert refusal.code == "kvs-rejected" and r"\x1b[2J\x1b]0;owned\x07{{ 7 * 7 }}xxx" in refusal.found
     assert str(refusal).isprintable() and len(str(refusal)) < 700
     assert database.dump() == before
 

@@ -74,7 +74,9 @@ def look(database, opened) -> dict:
 
 def test_the_rights_as_listed_are_enough_and_the_new_login_uses_the_tables_as_the_old_one_did(fenced, opened):
     seen = look(fenced, opened)
-    assert seen["state"] == {"enabled": True, "shut_out": False, "own": False, "missing_rights": [], "elsewhere": []}
+    assert seen["state"] == {
+        "enabled": True, "shut_out": False, "own": False, "missing_rights": [], "elsewhere": [], "replicas": None,
+    }  # fmt: skip
     assert seen["trial"]["missing"] == [] and seen["trial"]["identity"]["schema"] == "public"
     store = opened(fenced.dba)
     assert store.missing_rights() == []
@@ -167,6 +169,21 @@ def test_a_login_with_sessions_in_another_database_is_seen(fenced, opened):
             assert look(fenced, opened)["state"]["elsewhere"] == ["billing"]
     finally:
         fenced.run_as_superuser("DROP DATABASE billing WITH (FORCE)")
+
+
+def test_who_replicates_by_the_old_login_is_seen_since_the_fence_shuts_that_out_too(locked, opened):
+    standby = {**opened_as(locked), "user": "orders", "password": locked.password, "replication": "true"}
+    locked.run_as_superuser("ALTER ROLE orders REPLICATION")
+    try:
+        state = look(locked, opened)["state"]
+        assert (state["replicas"], state["missing_rights"]) == ([], [])
+        with psycopg.connect(**standby, application_name="standby-1"):
+            assert look(locked, opened)["state"]["replicas"] == ["standby-1"]
+        change(locked, "disabled")
+        with pytest.raises(psycopg.OperationalError, match="not permitted to log in"):
+            psycopg.connect(**standby)
+    finally:
+        locked.run_as_superuser("ALTER ROLE orders NOREPLICATION")
 
 
 def test_a_session_that_does_not_end_is_named(locked, monkeypatch):

@@ -194,7 +194,9 @@ def gets_in(service: Fenced) -> bool:
 def test_the_rights_as_listed_are_enough(fenced, opened):
     seen = look(fenced, opened)
     assert against(seen) == []
-    assert seen["state"] == {"enabled": True, "shut_out": False, "own": False, "missing_rights": [], "elsewhere": []}
+    assert seen["state"] == {
+        "enabled": True, "shut_out": False, "own": False, "missing_rights": [], "elsewhere": [], "replicas": None,
+    }  # fmt: skip
     store = opened(fenced.dba)
     assert store.missing_rights() == []
     store.take_lock(HOLDER, "orders", None)

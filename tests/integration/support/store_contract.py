@@ -15,6 +15,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import LARGEST_BOUND
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import INVALIDATE, OPEN, RESTORE, Trial
 
 from support.stores import refused
 
@@ -62,6 +63,14 @@ def take(store, run_id: str, take_over: str | None = None, **more: int):
 class Contract:
     loses_answers = False
     """Whether an effect that several want at once may be told as made to more than one of them."""
+
+    def test_a_trial_of_either_direction_changes_nothing(self, place, opened):
+        store = opened(place.kvs)
+        for changes in ((INVALIDATE, RESTORE, OPEN), (RESTORE, OPEN)):
+            before = place.everything()
+            assert store.try_changes(Trial(changes, W)) is None
+            assert place.everything() == before
+            store.invalidate(V, None)
 
     def test_a_second_invalidation_changes_nothing_and_says_so(self, place, opened):
         store = opened(place.kvs)

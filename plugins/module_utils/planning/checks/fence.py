@@ -32,6 +32,7 @@ _LET_IT_IN = "Add the login to the pooler's list of users and reload that, or to
 _SAME_PLACE = (
     "Correct hosts, port and database in atlasdb_kvs_overrides: they must name the database that the nodes reach."
 )
+_REPLICATE_APART = "Give each standby, subscriber and backup a login of its own."
 _OWN_LOGINS = f"Take user= out of the connection pooler's entry for the database. If you cannot, {_NO_FENCE}."
 
 
@@ -145,6 +146,13 @@ def _of_old(look: Mapping, fenced: bool) -> list:
             " as well."
         )
         found.append(Refusal("fence-shared", said))
+    # A run that has shut the login out must be able to go on.
+    if state.get("replicas") and state["enabled"]:
+        said = (
+            f"The login {old} is not this service's alone: the server replicates by it to"
+            f" {', '.join(state['replicas'])}, which could not connect again."
+        )
+        found.append(Refusal("fence-shared", said, _REPLICATE_APART))
     if not state["enabled"] and not fenced:
         said = f"The nodes' login {old} is disabled already, and no run on record has disabled it."
         found.append(Refusal("fence-login", said, "Find out who disabled it and why. Enable it again before the run."))
@@ -249,6 +257,8 @@ def _announced(service: Service, look: Mapping) -> list:
         others = [one for one in others if one["application"] and one not in theirs]
     said = [f"fence: {look['old']} will be shut out, and {look['new']} stand in its place"]
     said += _untried(service, look["new"])
+    if (look["state"] or {}).get("replicas") == []:
+        said.append(f"{look['old']} may replicate: a backup or a standby that logs in with it will be shut out too")
     return said + (
         [f"the fence will cut off sessions that are of no node: {describe_sessions(others)}"] if others else []
     )

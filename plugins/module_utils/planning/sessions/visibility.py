@@ -15,6 +15,7 @@ from ...addresses import AddressSet, Endpoints, split
 from ...refusal import Refusal
 from ...stores.clients.poolers import GROUP, is_loopback, ports_of, without_spare_poolers
 from ...stores.clients.sessions import HOSTS, NODES, STORE, strangers
+from ...stores.interface import IDLE_SESSIONS
 from ...stores.session_names import describe_sessions
 from ..facts import MIGRATE, MOVES, Course, Node, Service
 from . import others as other_sessions, spare_poolers
@@ -185,6 +186,9 @@ def _not_shown(service: Service, hidden: list) -> Refusal:
     """The refusal for nodes that are missing from the view, with the one thing that would show them."""
     who, kind = ", ".join(hidden), STORE if is_postgres(service) else _kind(service)
     entries = sorted({end for name in hidden for end in service.store.get("through", {}).get(name, [])})
+    ending = [one for one in service.store.get("replication") or [] if one["concerns"] == IDLE_SESSIONS]
+    if ending and not entries:
+        return Refusal("probe-blind", f"The store shows no session of {who}. {ending[0]['found']}", ending[0]["do"])
     if any(node.workload for node in service.nodes if node.name in hidden):
         return Refusal("probe-blind", f"The store does not show a session of each pod of {who}.", _FENCE_PODS)
     if not entries:

@@ -18,7 +18,7 @@ from ...printable import brief
 from ...refusal import Refusal
 from ...route import current_route, with_route_obstacle
 from ...tls.context import client_context
-from ..interface import stray_space
+from ..interface import REJECTED, stray_space
 
 _LACKING = "is missing.", "Run: pip install cassandra-driver."
 try:
@@ -27,17 +27,19 @@ try:
         ConsistencyLevel,
         DependencyException,
         DriverException,
+        FunctionFailure,
         InvalidRequest,
         OperationTimedOut,
         Timeout,
         Unauthorized,
         Unavailable,
+        UnsupportedOperation,
     )
     from cassandra.auth import PlainTextAuthProvider
     from cassandra.cluster import EXEC_PROFILE_DEFAULT, Cluster, ExecutionProfile, NoHostAvailable
     from cassandra.connection import DRIVER_NAME, ConnectionException, DefaultEndPoint, DefaultEndPointFactory
     from cassandra.policies import DCAwareRoundRobinPolicy, FallthroughRetryPolicy
-    from cassandra.protocol import ErrorMessage, RequestValidationException
+    from cassandra.protocol import ErrorMessage, ProtocolException, RequestValidationException
     from cassandra.query import SimpleStatement, dict_factory
 except ImportError:
     Cluster = None
@@ -54,6 +56,8 @@ else:
     _ERRORS = (DriverException, NoHostAvailable, ConnectionException, ErrorMessage)
     # These errors mean that the server rejected the statement before executing it.
     _REFUSED = (InvalidRequest, Unauthorized, RequestValidationException)
+    # These are about the statement, and every node would answer alike. The others are about a node or its replicas.
+    _LASTING = (*_REFUSED, FunctionFailure, ProtocolException, UnsupportedOperation)
 
     class _SilentLast(DCAwareRoundRobinPolicy):
         """Round robin that prefers the nodes with the fewest unanswered statements.
@@ -104,6 +108,8 @@ _PAUSE_SECONDS = 0.3
 _OTHER_NAME = "certificate is not valid for"
 """Python's error text for a trusted certificate that belongs to another host."""
 _UNKNOWN_ISSUER = re.compile("issuer certificate|self.signed certificate")
+_NOT_YET_KNOWN = re.compile("(?i)unconfigured|(keyspace|table) \\S+ does(n't| not) exist|non existing keyspace")
+"""What a node says of a keyspace or table that another node has just made."""
 
 
 class Unsettled(Refusal):
@@ -239,7 +245,7 @@ class CassandraConnection:
 
         It runs at SERIAL, at QUORUM for several partitions, at ALL (``everywhere``), or at LOCAL_ONE for node
         information and the schema. It is retried for LOOK_SECONDS while replicas or answers are missing, unless
-        ``host`` is given. Raises Refusal: ``kvs-unreachable``, ``kvs-denied``, and NotUnderstood.
+        ``host`` is given. Raises Refusal: ``kvs-unreachable``, ``kvs-rejected``, ``kvs-denied``, and NotUnderstood.
         """
         level = ConsistencyLevel.QUORUM if quorum else ConsistencyLevel.LOCAL_ONE
         level = ConsistencyLevel.SERIAL if serial else level
@@ -291,7 +297,7 @@ class CassandraConnection:
         """Whether a conditional ``statement`` was applied.
 
         Raises Unsettled if the outcome is unknown, and also for a timeout of the commit alone, although that means it
-        was applied. Raises Refusal ``kvs-unreachable`` or ``kvs-denied`` if it was not applied.
+        was applied. Raises Refusal ``kvs-unreachable``, ``kvs-rejected`` or ``kvs-denied`` if it was not applied.
         """
         try:
             rows = self._execute(statement, parameters, ConsistencyLevel.QUORUM, None)
@@ -335,6 +341,8 @@ class CassandraConnection:
             return Refusal(
                 "kvs-denied", f"{self.where} does not let {self.user or 'an unnamed user'} do this: {reason}."
             )
+        if isinstance(error, _LASTING) and not _NOT_YET_KNOWN.search(reason):
+            return Refusal(REJECTED, f"{self.where} answers with an error: {reason}.")
         do = None
         if isinstance(error, (Unavailable, Timeout)):
             do = "Bring back the nodes of the cluster that do not answer, then run again."

@@ -11,6 +11,7 @@ CassandraTimestampBackupRunner.java, CassandraTimestampBoundStore.java, 0.32.0 t
 
 from __future__ import annotations
 
+import uuid
 from dataclasses import dataclass
 
 from ...bound import ABSENT, ACTIVE, AMBIGUOUS, INVALIDATED, StoreState, out_of_range, with_number
@@ -46,6 +47,11 @@ class Cells:
     live: bytes | None
     backup: bytes | None
     manual: bytes | None
+
+
+def never_written() -> Cells:
+    """Values that the partition cannot have: they are drawn now, and longer than any that AtlasDB writes."""
+    return Cells(live=uuid.uuid4().bytes, backup=uuid.uuid4().bytes, manual=None)
 
 
 def encode(number: int) -> bytes:

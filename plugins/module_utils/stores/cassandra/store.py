@@ -21,7 +21,23 @@ from ..bound_changes import (
     require_restorable,
     require_usable,
 )
-from ..interface import PUNCH_TABLE, Change, Finding, LoginChange, LoginState, Record, Store, unseen
+from ..interface import (
+    INVALIDATE,
+    OPEN,
+    PUNCH_TABLE,
+    RESTORE,
+    STORE_AWAY,
+    Change,
+    Finding,
+    LoginChange,
+    LoginState,
+    Obstacle,
+    Record,
+    Store,
+    Trial,
+    Untried,
+    unseen,
+)
 from . import cluster as cassandra_cluster, punch as cassandra_punch, row as cassandra_row, thrift as cassandra_thrift
 from .connection import THRIFT_PORT, CassandraConnection, NotUnderstood, Unsettled
 from .login import CassandraLogins
@@ -89,6 +105,26 @@ class CassandraStore(Store):
         if self._thrift_port not in used:
             return []
         return cassandra_thrift.check_same_cluster(self._connection, self._hosts, self._thrift_port)
+
+    def try_changes(self, trial: Trial) -> Obstacle | None:
+        """Cassandra undoes nothing, so each batch has a condition that cannot hold. A fence's statements have none."""
+        never = cassandra_row.never_written()
+        batches = {
+            INVALIDATE: cassandra_row.invalidating(self._keyspace, never),
+            RESTORE: cassandra_row.restoring(self._keyspace, never, trial.bound, guarded=True),
+            OPEN: cassandra_row.opening(self._keyspace, never),
+        }
+        for change in filter(batches.__contains__, trial.changes):
+            try:
+                self._connection.compare_and_set(batches[change])
+            except Unsettled as error:
+                raise Untried(error.code, error.found) from None
+            except Refusal as refusal:
+                if refusal.code == STORE_AWAY:
+                    raise
+                found = f"The run has tried a write to {self._keyspace}.{TABLE} that changes nothing. {refusal.found}"
+                return Obstacle(change, Refusal(refusal.code, found, refusal.do))
+        return None
 
     def filled_table(self) -> str | None:
         return cassandra_cluster.filled_table(self._connection, self._keyspace)

@@ -17,7 +17,7 @@ from functools import partial
 from ...printable import brief
 from ...refusal import Refusal
 from ...route import with_route_obstacle
-from ..interface import FateUnknown, stray_space
+from ..interface import REJECTED, FateUnknown, Untried, stray_space
 from . import standbys as postgres_standbys
 from .parameters import environment, hosts_of, parameters_of
 from .withheld import STARTED, SYSTEM, TIMELINE, rows_of, value_of
@@ -35,6 +35,15 @@ ANSWER_SECONDS = 20
 SETTLE_SECONDS = 30
 STANDBY_SECONDS = 15
 OLDEST_VERSION = 100000
+TRIAL_LOCK_MILLISECONDS = 200
+TRIAL_STATEMENT_MILLISECONDS = 2000
+
+_PASSING = ("08", "40", "53200", "53300", "57")
+"""The SQLSTATEs, or their classes, of what may pass by itself.
+
+These are: a connection's or pooler's failure, a conflict of transactions, no memory, no free connection, a cancelled
+statement, and a server that stops or starts. A full disk does not pass.
+"""
 
 _BEGIN = (
     f"SET LOCAL lock_timeout = '{LOCK_TIMEOUT_SECONDS}s';"
@@ -45,6 +54,9 @@ _BEGIN = (
     # psycopg cannot parse times in any other style.
     " SET LOCAL datestyle = 'ISO'"
 )
+_TRANSACTION_TIMEOUT_SINCE = 170000
+_NO_TRANSACTION_TIMEOUT = "; SET LOCAL transaction_timeout = 0"
+"""That timeout ends the session, so a wait for a lock would look like a lost server. ANSWER_SECONDS is the limit."""
 _KEEP = (
     # A wait for a standby that somebody cancels ends as a commit, and with a warning.
     "; SET LOCAL client_min_messages = warning"
@@ -54,6 +66,7 @@ _KEEP = (
 )
 
 _WRONG_PASSWORD = re.compile("(password|SASL|LDAP|PAM) authentication failed")
+_FREE_SPACE = "Free space on the database server's disk, or enlarge it."
 _OVERRIDES = "atlasdb_kvs_overrides"
 _ADVICE = {
     "no password supplied": f"Give the database user and password with {_OVERRIDES}.",
@@ -126,7 +139,7 @@ class PostgresConnection:
         """One transaction at READ COMMITTED, as its cursor. Nothing is kept of one that does not commit.
 
         Raises Refusal: ConnectionLost (nobody knows whether it committed), ``kvs-lock-held``, ``kvs-denied``,
-        ``kvs-identity`` where the server takes no writes, ``kvs-unreachable`` for whatever else the server says.
+        ``kvs-identity`` for a standby, ``kvs-unreachable`` for what may pass by itself, else ``kvs-rejected``.
         """
         if self._connection.closed:
             self._connection = self._connect()
@@ -134,7 +147,9 @@ class PostgresConnection:
             with patience(self._connection), self._connection.transaction():
                 cursor = self._connection.cursor()
                 mode, kept = ("READ ONLY", "") if read_only else ("READ WRITE", _KEEP)
-                cursor.execute(f"SET TRANSACTION ISOLATION LEVEL READ COMMITTED, {mode}; {_BEGIN}{kept}")
+                is_timed = self._connection.info.server_version >= _TRANSACTION_TIMEOUT_SINCE
+                begin = _BEGIN + (_NO_TRANSACTION_TIMEOUT if is_timed else "")
+                cursor.execute(f"SET TRANSACTION ISOLATION LEVEL READ COMMITTED, {mode}; {begin}{kept}")
                 yield cursor
         except psycopg.Error as error:
             raise self._refusal(error) from None
@@ -163,6 +178,28 @@ class PostgresConnection:
                 if time.monotonic() > deadline:
                     raise
             time.sleep(0.2)
+
+    def try_out(self, statements: list[str]) -> list[tuple]:
+        """Run the ``statements`` and undo them. Returns the rows of the queries among them.
+
+        They go in one message with their own rollback, and an error undoes them too. So nothing can commit them, and
+        their locks end at the server even if this process is suspended. Raises Untried, or as ``transaction`` does.
+        """
+        rows: list[tuple] = []
+        with self.transaction(read_only=False) as cursor:
+            cursor.execute(
+                f"SET LOCAL lock_timeout = {TRIAL_LOCK_MILLISECONDS};"
+                f" SET LOCAL statement_timeout = {TRIAL_STATEMENT_MILLISECONDS}"
+            )
+            try:
+                cursor.execute("; ".join(["SAVEPOINT tried", *statements, "ROLLBACK TO tried"]))
+            except (errors.LockNotAvailable, errors.DeadlockDetected, errors.QueryCanceled) as error:
+                raise Untried("kvs-lock-held", f"{self.where} says: {self._told(_lines(error)[0])}.") from None
+            while cursor.nextset():
+                rows += cursor.fetchall() if cursor.description else []
+            # Even an empty commit would wait for standbys.
+            raise psycopg.Rollback
+        return rows
 
     def standbys(self) -> postgres_standbys.Standbys:
         """The standbys, as the login itself sees them."""
@@ -317,10 +354,17 @@ class PostgresConnection:
         if isinstance(error, errors.InsufficientPrivilege):
             found = f"The login {self.user} may not do this on {self.where}: {reason}."
             return Refusal("kvs-denied", found, _to_be_allowed(_lines(error)[0], self.user))
-        if isinstance(error, (errors.ReadOnlySqlTransaction, errors.ObjectNotInPrerequisiteState)):
+        # Since version 14 a server tells each session whether it is a standby.
+        on_standby = self._connection.info.parameter_status("in_hot_standby") == "on" or "recovery" in reason
+        if on_standby and isinstance(error, (errors.ReadOnlySqlTransaction, errors.ObjectNotInPrerequisiteState)):
             return Refusal("kvs-identity", f"{self.where} does not take writes: {reason}.")
-        found = f"{self.where} answers with an error: {reason} ({error.sqlstate})."
-        return Refusal("kvs-unreachable", found, "Fix that on the database server, then run the playbook again.")
+        function = re.search(r"function (\S{1,130}?)\(", error.diag.context or "")
+        source = f", in the function {function[1]}" if function else ""
+        found = f"{self.where} answers with an error: {reason} ({error.sqlstate}{source})."
+        awaits_promotion = on_standby and isinstance(error, errors.FeatureNotSupported)
+        if awaits_promotion or (error.sqlstate or "").startswith(_PASSING):
+            return Refusal("kvs-unreachable", found, "Fix that on the database server, then run the playbook again.")
+        return Refusal(REJECTED, found, _FREE_SPACE if isinstance(error, errors.DiskFull) else None)
 
     def _told(self, reason: str) -> str:
         secret = self._kvs.get("password")

@@ -4,24 +4,29 @@
 
 """Reads the state of a PostgreSQL login, and shuts it out of a service's database.
 
-A role is shared by all databases of a server. NOLOGIN blocks new sessions, but does not end existing ones.
+A role is shared by all databases of a server. NOLOGIN blocks new sessions, but does not end existing ones. It also
+blocks connections for replication.
 """
 
 from __future__ import annotations
 
 from ..interface import LoginState
+from .withheld import rows_of
 
 try:
     from psycopg import sql
 except ImportError:
     sql = None
 
+_ALTERS_REPLICATION_SINCE = 160000
+"""Before that version, only a superuser may alter a role that has REPLICATION."""
+
 
 def state(cursor, login: str) -> LoginState | None:
     """The state of ``login``, or None if there is no such role. Writes nothing."""
     cursor.execute(
         "SELECT r.rolcanlogin, r.rolname = session_user, quote_ident(r.rolname), quote_ident(current_user),"
-        " me.rolsuper, r.rolsuper, me.rolcreaterole,"
+        " r.rolreplication, me.rolsuper, r.rolsuper, me.rolcreaterole,"
         # Since version 16, CREATEROLE covers only the roles granted with ADMIN OPTION.
         " current_setting('server_version_num')::int < 160000 OR pg_has_role(r.oid, 'MEMBER WITH ADMIN OPTION'),"
         " pg_has_role(r.oid, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE'),"
@@ -33,11 +38,21 @@ def state(cursor, login: str) -> LoginState | None:
     row = cursor.fetchone()
     if row is None:
         return None
-    enabled, own, name, user, *rights, elsewhere = row
+    enabled, own, name, user, replicates, is_super, of_super, *rights, elsewhere = row
     ending = "pg_terminate_backend"
     cursor.execute("SELECT bool_or(has_function_privilege(oid, 'EXECUTE')) FROM pg_proc WHERE proname = %s", (ending,))
     to_end = [] if cursor.fetchone()[0] else [f"GRANT EXECUTE ON FUNCTION {ending} TO {user}"]
-    return LoginState(enabled, not enabled, own, _missing(name, user, *rights) + to_end, elsewhere)
+    missing = _missing(name, user, is_super, of_super, *rights) + to_end
+    if replicates and not (is_super or of_super) and cursor.connection.info.server_version < _ALTERS_REPLICATION_SINCE:
+        missing.append(f"ALTER ROLE {name} NOREPLICATION")
+    replicas = _replicas(cursor, login) if replicates or of_super else None
+    return LoginState(enabled, not enabled, own, missing, elsewhere, replicas)
+
+
+def _replicas(cursor, login: str) -> list:
+    """The names of those to whom the server sends its log by ``login``. A standby's session is in no database."""
+    rows = rows_of(cursor, "SELECT DISTINCT application_name FROM pg_stat_replication WHERE usename = %s", (login,))
+    return sorted(name or "one without a name" for (name,) in rows or [])
 
 
 def _missing(name: str, user: str, is_super: bool, of_super: bool, may_alter: bool, rules: bool, ends: bool) -> list:

@@ -104,6 +104,12 @@ def allow_updates(cursor: Cursor, oid: int | None) -> None:
         cursor.execute(table.identify)
 
 
+def before_update(cursor: Cursor, oid: int | None) -> list[str]:
+    """The statement that ``allow_updates`` would run once the bound is live, if any. Writes nothing."""
+    table = _table(cursor, oid)
+    return [table.identify] if table and table.refuses_updates and not table.unlist_columns else []
+
+
 def findings(cursor: Cursor, oid: int | None, is_empty: bool = False) -> list[Finding]:
     """What a plan must say of the publications; ``oid`` is the timestamp table's. Writes nothing."""
     table, record = _table(cursor, oid), postgres_record.oid(cursor)

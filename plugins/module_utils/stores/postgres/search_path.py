@@ -12,7 +12,7 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING
 
-from .withheld import rows_of, value_of
+from .settings import of_server, settings_of
 
 if TYPE_CHECKING:
     from psycopg import Cursor
@@ -28,21 +28,12 @@ def schemas_of(cursor: Cursor, login: str, at_start: str | None) -> list[str] | 
     """
     if at_start == "":
         return None
-    rows = rows_of(
-        cursor,
-        "SELECT split_part(setting, '=', 1), substr(setting, strpos(setting, '=') + 1)"
-        " FROM pg_db_role_setting s CROSS JOIN unnest(s.setconfig) setting"
-        " WHERE s.setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))"
-        " AND s.setrole IN (0, (SELECT oid FROM pg_roles WHERE rolname = %s))"
-        # What comes later wins: all roles, all in this database, the role, the role in this database.
-        " ORDER BY s.setrole = 0 DESC, s.setdatabase = 0 DESC",
-        (login,),
-    )
-    if rows is None and at_start is None:
+    of_login = settings_of(cursor, login)
+    if of_login is None and at_start is None:
         return None
-    settings: dict[str, str] = dict(rows or [])
+    settings = of_login or {}
     path = settings.get("search_path") if at_start is None else at_start
-    path = _of_server(cursor) if path is None else path
+    path = of_server(cursor, "search_path") if path is None else path
     role = _role(cursor, login, settings.get("role", "none"))
     if path is None or role is None:
         return None
@@ -61,12 +52,6 @@ def elements(path: str) -> list[str]:
         quoted.replace('""', '"') if bare == "" else bare.encode().lower().decode()
         for quoted, bare in _ELEMENT.findall(path)
     ]
-
-
-def _of_server(cursor: Cursor) -> str | None:
-    """The search path in the server's configuration, or None if our login's own setting or the server hides it."""
-    own = "source IN ('user', 'database user')"
-    return value_of(cursor, f"SELECT reset_val FROM pg_settings WHERE name = 'search_path' AND NOT {own}")
 
 
 def _role(cursor: Cursor, login: str, wanted: str) -> str | None:

@@ -28,9 +28,11 @@ from ..interface import (
     Finding,
     LoginChange,
     LoginState,
+    Obstacle,
     Record,
     Standby,
     Store,
+    Trial,
     unseen,
 )
 from ..session_names import describe_sessions
@@ -40,7 +42,9 @@ from . import (
     punch as postgres_punch,
     record as postgres_record,
     server as postgres_server,
+    settings as postgres_settings,
     table as postgres_table,
+    trial as postgres_trial,
     withheld as postgres_withheld,
 )
 from .connection import ConnectionLost, PostgresConnection
@@ -140,6 +144,19 @@ class PostgresStore(Store):
         place = self._place(cursor)
         is_empty = postgres_table.state(cursor, place, self._table).empty_table
         return postgres_publications.findings(cursor, place.oid, is_empty)
+
+    def hindrances(self) -> list[Finding]:
+        def look(cursor) -> list[Finding]:
+            of_triggers = postgres_trial.findings(cursor, self._place(cursor).oid)
+            return of_triggers + postgres_settings.findings(cursor, self._login)
+
+        return self._connection.read(look)
+
+    def try_changes(self, trial: Trial) -> Obstacle | None:
+        def look(cursor) -> list[postgres_trial.Statement]:
+            return postgres_trial.statements_of(cursor, self._place(cursor), self._table, trial)
+
+        return postgres_trial.first_obstacle(self._connection, self._connection.read(look), trial.bound)
 
     def await_standbys(self) -> tuple[Standby, ...]:
         return self._standbys_that_have_it(confirmed=False)

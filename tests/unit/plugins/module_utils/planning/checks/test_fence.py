@@ -75,6 +75,7 @@ def test_with_all_in_order_the_plan_says_who_is_shut_out_and_who_stands_in_its_p
         (seen(state={**OLD, "missing_rights": ["ALTER ROLE dba CREATEROLE"]}), "fence-denied", "ALTER ROLE dba"),
         (seen(state=SHUT), "fence-login", "no run on record"),
         (seen(state={**OLD, "elsewhere": ["billing"]}), "fence-shared", "billing"),
+        (seen(state={**OLD, "replicas": ["standby-1"]}), "fence-shared", "replicates by it to standby-1"),
         (seen(trial={"refusal": "wrong password."}), "fence-login", "orders_2 cannot be used: wrong password."),
         (seen(trial={"identity": IDENTITY, "missing": ["GRANT orders TO orders_2"]}), "fence-login", "GRANT orders"),
         (seen(trial={"identity": {**IDENTITY, "schema": "other"}, "missing": []}), "fence-login", "schema is other"),

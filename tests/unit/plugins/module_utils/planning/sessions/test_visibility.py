@@ -76,6 +76,13 @@ def test_a_node_whose_connections_the_stores_hosts_do_not_show_is_refused():
     assert planned["services"]["orders"]["sessions_seen"] == ["orders-1", "orders-2"]
 
 
+def test_a_node_whose_idle_sessions_the_database_ends_is_refused_with_that_setting():
+    ending = {"concerns": "idle sessions", "found": "It has idle_session_timeout.", "do": "Unset it.", "code": None}
+    planned = plan([fleets.node(number) for number in (1, 2, 3)], fleets.store(sessions=[], replication=[ending]))
+    (refusal,) = planned["services"]["orders"]["refusals"]
+    assert (refusal["code"], refusal["do"]) == ("probe-blind", "Unset it.") and ending["found"] in refusal["found"]
+
+
 def test_a_node_must_be_seen_by_every_node_of_the_store_that_it_is_connected_to():
     store = cluster(NODES)
     store["sessions"] = [one for one in store["sessions"] if (one["address"], one["at"]) != ("10.0.0.2", BOTH[1])]

@@ -12,7 +12,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.route import Rout
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import (
     connection as cassandra_connection,
 )
-from cassandra import OperationTimedOut
+from cassandra import InvalidRequest, OperationTimedOut, Unavailable, WriteFailure, protocol
 from cassandra.cluster import NoHostAvailable
 
 
@@ -54,3 +54,23 @@ def test_only_a_connection_that_may_have_been_slow_is_tried_again_and_only_once(
     with pytest.raises(Refusal, match="kvs-unreachable: No connection"):
         cassandra_connection.CassandraConnection({"hosts": ["127.0.0.1"]})
     assert len(tried) == tries
+
+
+@pytest.mark.parametrize(
+    ("error", "code"),
+    [
+        (InvalidRequest("Guardrail write_consistency_levels violated: QUORUM is not allowed"), "kvs-rejected"),
+        (protocol.ConfigurationException(0x2300, "Unrecognized strategy option", None), "kvs-rejected"),
+        (protocol.SyntaxException(0x2000, "no viable alternative", None), "kvs-rejected"),
+        (InvalidRequest("unconfigured table orders"), "kvs-unreachable"),
+        (InvalidRequest("Keyspace atlasdb_timelock does not exist"), "kvs-unreachable"),
+        (protocol.OverloadedErrorMessage(0x1001, "Too many in flight hints", None), "kvs-unreachable"),
+        (protocol.IsBootstrappingErrorMessage(0x1002, "Bootstrapping", None), "kvs-unreachable"),
+        (Unavailable("Cannot achieve", consistency=4, required_replicas=2, alive_replicas=1), "kvs-unreachable"),
+        (WriteFailure("Failed", consistency=4, required_responses=2, received_responses=1), "kvs-unreachable"),
+    ],
+)
+def test_only_what_may_pass_by_itself_counts_as_a_store_that_is_away(error, code):
+    connection = cassandra_connection.CassandraConnection.__new__(cassandra_connection.CassandraConnection)
+    connection.where, connection._kvs = "db", {}
+    assert connection._refusal(error).code == code

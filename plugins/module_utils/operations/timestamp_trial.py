@@ -1,0 +1,77 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Try what a run will change in a key-value service, while its nodes still serve. Only a step calls this."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import closing
+
+from ..arguments import KVS
+from ..bound import ACTIVE, INVALIDATED, LARGEST_BOUND, StoreState
+from ..run.operation import Caller, Result, operation
+from ..stores.interface import INVALIDATE, LET_IN, OPEN, RESTORE, SHUT_OUT, Trial, Untried
+from ..stores.opening import open_store
+
+_PURPOSES = {
+    SHUT_OUT: "shut out the old login",
+    INVALIDATE: "invalidate the bound",
+    RESTORE: "roll back, not even after a failed start",
+    LET_IN: "let the old login in again",
+    OPEN: "end a rollback once the nodes serve",
+}
+_CHANGES = {"type": "list", "elements": "str", "choices": list(_PURPOSES), "required": True}
+
+ARGUMENT_SPEC = {
+    "kvs": KVS,
+    "service": {"type": "str", "required": True},
+    "changes": _CHANGES,
+    "needed": _CHANGES,
+    "bound": {"type": "int", "required": True},
+    "login": {"type": "str"},
+}
+
+
+@operation(ARGUMENT_SPEC)
+def timestamp_trial(
+    caller: Caller,
+    *,
+    kvs: Result,
+    service: str,
+    changes: Sequence[str],
+    needed: Sequence[str],
+    bound: int,
+    login: str | None = None,
+) -> Result:
+    """Try those ``changes`` that are not made yet; ``bound`` and ``login`` are as in a Trial. Changes nothing.
+
+    Raises the store's Refusal of a change that is ``needed``. That of another one is among the result's ``cautions``.
+    """
+    try:
+        with closing(open_store(kvs)) as store:
+            open_changes = _not_made(changes, store.read(), login)
+            tries = open_changes and not caller.check_mode
+            obstacle = store.try_changes(Trial(open_changes, min(bound, LARGEST_BOUND), login)) if tries else None
+    except Untried as untried:
+        caution = f"{service}: not checked: whether the store takes the run's statements. {untried.found}"
+        return {"changed": False, "cautions": [caution]}
+    if obstacle is None:
+        return {"changed": False, "cautions": []}
+    if obstacle.change in needed:
+        raise obstacle.refusal
+    caution = f"{service}: no run could {_PURPOSES[obstacle.change]}. {obstacle.refusal.found}"
+    return {"changed": False, "cautions": [caution]}
+
+
+def _not_made(changes: Sequence[str], state: StoreState, login: str | None) -> tuple[str, ...]:
+    """Those of the ``changes`` that can follow one another from the ``state``."""
+    possible = {SHUT_OUT, LET_IN} if login else set()
+    if state.guarded:
+        possible |= {OPEN}
+    elif state.empty_table or (state.state == INVALIDATED and not state.code):
+        possible |= {RESTORE, OPEN}
+    elif state.state == ACTIVE and not state.code and INVALIDATE in changes:
+        possible |= {INVALIDATE, RESTORE, OPEN}
+    return tuple(change for change in changes if change in possible)

@@ -1,0 +1,132 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Tries the statements of a run on PostgreSQL, and names the triggers that may stand in their way."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import suppress
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from ...bound import INVALIDATED
+from ...printable import brief
+from ...refusal import Refusal
+from ..interface import (
+    ANY_RUN,
+    INVALIDATE,
+    LET_IN,
+    OPEN,
+    REJECTED,
+    RESTORE,
+    SHUT_OUT,
+    STORE_AWAY,
+    Finding,
+    Obstacle,
+    Trial,
+    Untried,
+)
+from . import login as postgres_login, publications as postgres_publications, table as postgres_table
+from .connection import PostgresConnection
+from .table import LEGACY, LIVE, Place
+from .withheld import rows_of
+
+if TYPE_CHECKING:
+    from psycopg import Cursor
+
+# The store was opened before, which refuses without the library.
+with suppress(ImportError):
+    import psycopg
+    from psycopg import sql
+
+
+class Statement(NamedTuple):
+    """The ``text`` of a statement, and the ``change`` that it is a part of."""
+
+    change: str
+    text: str
+
+
+class _Script:
+    """Stands in for a cursor, and writes down what it is given as the statements of the current ``change``."""
+
+    def __init__(self, cursor: Cursor) -> None:
+        self._as_text = psycopg.ClientCursor(cursor.connection).mogrify
+        self.change = ""
+        self.statements: list[Statement] = []
+
+    def execute(self, statement: Any, parameters: Sequence[object] | None = None) -> None:
+        self.statements.append(Statement(self.change, self._as_text(statement, parameters)))
+
+
+def statements_of(cursor: Cursor, place: Place, name: str, trial: Trial) -> list[Statement]:
+    """The statements of the ``trial``, from the functions that run them later. Writes nothing."""
+    script, state = _Script(cursor), postgres_table.state(cursor, place, name)
+    login = postgres_login.state(cursor, trial.login) if trial.login else None
+    is_enabled = login is None or login.enabled
+    for change in trial.changes:
+        script.change = change
+        if change == (SHUT_OUT if is_enabled else LET_IN):
+            is_enabled = not is_enabled
+            postgres_login.put(script, trial.login or "", is_enabled)
+        elif change == INVALIDATE:
+            postgres_table.rename(script, place, name, LIVE, LEGACY)
+        elif change == RESTORE:
+            if state.state == INVALIDATED or INVALIDATE in trial.changes:
+                postgres_table.rename(script, place, name, LEGACY, LIVE)
+            for statement in postgres_publications.before_update(cursor, place.oid):
+                script.execute(statement)
+            postgres_table.write(script, place, name, trial.bound, state.empty_table)
+            postgres_table.guard(script, place, name)
+            # A deferred trigger would run at the commit.
+            script.execute("SET CONSTRAINTS ALL IMMEDIATE")
+            script.execute(sql.SQL(f"SELECT {LIVE} FROM {{}}").format(sql.Identifier(place.schema or "", name)))
+        elif change == OPEN:
+            postgres_table.open_up(script, place, name)
+    return script.statements
+
+
+def first_obstacle(connection: PostgresConnection, statements: list[Statement], bound: int) -> Obstacle | None:
+    """See Store.try_changes. An error does not say which statement it is of, so ever more of them are tried then."""
+    if _refusal_of(connection, statements, bound) is None:
+        return None
+    for count, last in enumerate(statements, 1):
+        refusal = _refusal_of(connection, statements[:count], bound)
+        if refusal:
+            found = f"The run has tried {last.text}, and kept nothing. {refusal.found}"
+            return Obstacle(last.change, Refusal(refusal.code, found, refusal.do))
+    return None
+
+
+def _refusal_of(connection: PostgresConnection, statements: list[Statement], bound: int) -> Refusal | None:
+    """Why the ``statements`` fail, or do not leave the ``bound`` that they write; None if they work."""
+    try:
+        rows = connection.try_out([one.text for one in statements])
+    except Refusal as refusal:
+        if isinstance(refusal, Untried) or refusal.code == STORE_AWAY:
+            raise
+        return refusal
+    if rows in ([], [(bound,)]):
+        return None
+    read = ", ".join(str(value) for (value,) in rows)
+    return Refusal(REJECTED, f"It has written {bound} and read back {read}: a trigger or a rule interferes.")
+
+
+def findings(cursor: Cursor, oid: int | None) -> list[Finding]:
+    """A note on the enabled event triggers, and the triggers of the timestamp table ``oid``. Writes nothing."""
+    of_events = rows_of(
+        cursor,
+        "SELECT 'the event trigger ' || evtname FROM pg_event_trigger WHERE evtenabled IN ('O', 'A')"
+        " AND evtevent IN ('ddl_command_start', 'ddl_command_end', 'sql_drop')"
+        " AND (evttags IS NULL OR evttags && ARRAY['ALTER TABLE', 'CREATE TABLE', 'CREATE SCHEMA']) ORDER BY 1",
+    )
+    of_table = rows_of(
+        cursor,
+        "SELECT 'the trigger ' || tgname FROM pg_trigger WHERE tgrelid = %s::oid AND tgenabled IN ('O', 'A')"
+        " AND NOT tgisinternal ORDER BY 1",
+        (oid,),
+    )
+    names = ", ".join(name for (name,) in (of_events or []) + (of_table or []))
+    found = f"The run's statements may set off {brief(names)}."
+    return [Finding(ANY_RUN, found, "A run or a rehearsal tries them before it stops a node.")] if names else []

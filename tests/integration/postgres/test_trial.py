@@ -1,0 +1,178 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What a database does to a run's statements is found before the stop, and told in the server's own words."""
+
+from __future__ import annotations
+
+import psycopg
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import IDLE_SESSIONS
+
+from support.fence_logins import as_superuser
+from support.fleet import fleet, lab
+from support.steps_here import Run, begun, world
+from support.store_contract import V
+from support.stores import opened, refused
+
+__all__ = ["lab", "opened", "world"]
+
+real = pytest.mark.parametrize("world", ["real"], indirect=True)
+
+
+def event_trigger(event: str = "ddl_command_start WHEN TAG IN ('ALTER TABLE')", body: str = "RAISE 'frozen'") -> list:
+    return [
+        f"CREATE FUNCTION freeze_it() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN {body}; END $$",
+        f"CREATE EVENT TRIGGER frozen ON {event} EXECUTE FUNCTION freeze_it()",
+    ]
+
+
+def row_trigger(kind: str, body: str) -> list:
+    return [
+        f"CREATE FUNCTION on_row() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN {body}; END $$",
+        f"CREATE {kind} FOR EACH ROW EXECUTE FUNCTION on_row()",
+    ]
+
+
+def trial_of(run: Run) -> dict:
+    """The result of the step that prepares, with the cautions of its trial."""
+    perform, cautions = run.perform, []
+
+    def noting(call) -> dict:
+        result = perform(call)
+        cautions.extend(result.get("cautions", []))
+        return result
+
+    run.perform = noting
+    return {**run.take("prepare"), "cautions": " ".join(cautions)}
+
+
+OF_THE_WAY_BACK = {
+    "nothing may be dropped": (event_trigger("sql_drop"), "DROP COLUMN", "frozen (P0001, in the function freeze_it)"),
+    "a constraint": ([f"ALTER TABLE _timestamp ADD CHECK (%s <= {V})"], "UPDATE", "check constraint"),
+    "a lost update": (row_trigger("TRIGGER t BEFORE UPDATE ON _timestamp", "RETURN NULL"), "SELECT", "read back"),
+    "a deferred trigger": (
+        row_trigger("CONSTRAINT TRIGGER t AFTER UPDATE ON _timestamp INITIALLY DEFERRED", "RETURN NULL"),
+        "ADD COLUMN",
+        "pending trigger events",
+    ),
+}
+
+
+@real
+@pytest.mark.parametrize("way", ["migrate", "reverse"])
+@pytest.mark.parametrize("obstacle", OF_THE_WAY_BACK)
+def test_what_hinders_only_a_rollback_refuses_that_and_warns_a_migration(world, database, way, obstacle):
+    statements, tried, words = OF_THE_WAY_BACK[obstacle]
+    run = begun(world, way, "prepare")
+    column = "last_allocated" if way == "migrate" else "legacy_last_allocated"
+    database.run_as_superuser(*(one.replace("%s", column) for one in statements))
+    before = database.run("TABLE _timestamp")
+    result = trial_of(run)
+    assert result.get("code") == (None if way == "migrate" else "kvs-rejected"), result
+    said = result.get("found") or result["cautions"]
+    assert tried in said and words in said
+    assert database.run("TABLE _timestamp") == before
+
+
+@real
+@pytest.mark.parametrize(
+    ("way", "plan", "trigger", "code"),
+    [
+        ("migrate", {}, event_trigger(), "kvs-rejected"),
+        ("rehearse", {}, event_trigger(), None),
+        ("reverse", {"down": True}, event_trigger(), "kvs-rejected"),
+        ("reverse", {"down": True}, event_trigger("sql_drop"), None),
+    ],
+)
+def test_a_run_is_refused_only_for_what_it_cannot_do_without(world, database, way, plan, trigger, code):
+    run = begun(world, way, "prepare")
+    run.plan.update(plan)
+    database.run_as_superuser(*trigger)
+    result = trial_of(run)
+    assert result.get("code") == code and "frozen" in (result.get("found") or result["cautions"])
+
+
+@real
+def test_a_trial_gives_way_to_a_transaction_of_the_service(world, database):
+    run = begun(world, "migrate", "prepare")
+    database.session(autocommit=False).execute("TABLE _timestamp")
+    result = trial_of(run)
+    assert not result.get("failed") and "not checked" in result["cautions"] and "lock timeout" in result["cautions"]
+
+
+def test_a_trial_leaves_no_change_and_no_lock_even_if_its_client_hangs_and_commits(database, opened, monkeypatch):
+    connection, seen = opened(database.kvs)._connection, []
+
+    def commit_instead(cursor) -> None:
+        seen.append(database.run("SET lock_timeout = '60s'", "SELECT last_allocated FROM _timestamp"))
+        cursor.execute("COMMIT")
+
+    monkeypatch.setattr(psycopg.Cursor, "nextset", commit_instead)
+    connection.try_out(["ALTER TABLE _timestamp RENAME last_allocated TO legacy_last_allocated"])
+    assert seen == [[(V,)]] and database.run("SELECT last_allocated FROM _timestamp") == [(V,)]
+
+
+@pytest.mark.parametrize(
+    ("condition", "code"),
+    [
+        *((one, "kvs-unreachable") for one in ("serialization_failure", "out_of_memory", "query_canceled")),
+        *((one, "kvs-rejected") for one in ("disk_full", "read_only_sql_transaction", "feature_not_supported")),
+        *((one, "kvs-rejected") for one in ("object_not_in_prerequisite_state", "data_corrupted", "SQLSTATE 'ZZ123'")),
+    ],
+)
+def test_only_an_error_that_may_pass_by_itself_counts_as_a_store_that_is_away(database, opened, condition, code):
+    database.run_as_superuser(*event_trigger(body=f"RAISE {condition} USING MESSAGE = 'its own words'"))
+    refusal = refused(opened(database.kvs).invalidate, V, None)
+    assert refusal.code == code and "its own words" in refusal.found
+
+
+def test_the_plan_names_the_triggers_that_are_enabled(database, opened):
+    store = opened(database.kvs)
+    assert store.hindrances() == []
+    database.run_as_superuser(*event_trigger(), *row_trigger("TRIGGER t BEFORE UPDATE ON _timestamp", "RETURN NEW"))
+    (finding,) = store.hindrances()
+    assert "the event trigger frozen, the trigger t." in finding.found and finding.code is None
+    database.run_as_superuser("ALTER EVENT TRIGGER frozen DISABLE", "ALTER TABLE _timestamp DISABLE TRIGGER t")
+    assert store.hindrances() == []
+
+
+@pytest.mark.parametrize(("value", "codes"), [("on", ["kvs-rejected"]), ("'Yes'", ["kvs-rejected"]), ("off", [])])
+def test_the_plan_refuses_if_the_sessions_of_the_service_are_read_only(database, opened, value, codes):
+    database.run_as_superuser(f"ALTER ROLE orders SET default_transaction_read_only = {value}")
+    assert [one.code for one in opened(database.kvs).hindrances()] == codes
+    assert opened({**database.kvs, "service_user": "postgres"}).hindrances() == []
+
+
+def test_the_plan_names_an_idle_session_timeout_with_a_statement_that_ends_it(database, opened):
+    database.run_as_superuser("ALTER ROLE orders SET idle_session_timeout = '10min'")
+    (finding,) = opened(database.kvs).hindrances()
+    assert (finding.concerns, finding.code) == (IDLE_SESSIONS, None) and "after 10min" in finding.found
+    try:
+        database.run_as_superuser(finding.do.partition(": ")[2].partition(". ")[0])
+        assert opened(database.kvs).hindrances() == []
+    finally:
+        database.run_as_superuser("ALTER ROLE orders IN DATABASE orders RESET ALL")
+
+
+@pytest.mark.refuses("kvs-rejected")
+def test_a_service_whose_database_rejects_the_change_is_not_stopped(lab, tmp_path):
+    with fleet(lab, tmp_path, 1, rate=3) as services:
+        (service,) = services.services
+
+        def assert_refused(playbook: str) -> None:
+            as_superuser(lab, service, "ALTER EVENT TRIGGER frozen ENABLE")
+            before = services.look_at(service), sorted(lab.processes())
+            run = services.play(playbook)
+            assert not run.ok and run.codes[0] == "kvs-rejected", run.tail
+            assert "the event trigger frozen" in run.output and "frozen (P0001" in " ".join(run.verdict), run.tail
+            assert (services.look_at(service), sorted(lab.processes())) == before
+            as_superuser(lab, service, "ALTER EVENT TRIGGER frozen DISABLE")
+
+        against_drops = "CREATE EVENT TRIGGER kept ON sql_drop EXECUTE FUNCTION freeze_it()"
+        as_superuser(lab, service, *event_trigger(), against_drops)
+        assert_refused("migrate.yml")
+        assert "no run could end a rollback" in " ".join(services.migrate().output.split())
+        assert_refused("reverse.yml")
+        services.assert_migrated()
