@@ -7,3 +7,8 @@ bugfixes:
   - An outage ends with the first timestamp, however long the run waits for another node.
 minor_changes:
   - The report has each node's own time down (``node_times``), and what the run has noticed of a workload (``warnings``).
+  - A run that leaves a service serving in part says where its store is, which nodes are missing, and why (``in_part`` and
+    ``missing`` in the report). A workload is called down only if no pod serves.
+  - >-
+    ``status.yml`` tells starting, restarting, hung, unhealthy and dead nodes apart (``conditions``). It says ``wait``,
+    and names no command, while nodes are only starting.

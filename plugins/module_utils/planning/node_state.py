@@ -13,6 +13,8 @@ from .facts import HELD, TIMELOCK, Node, grouped
 from .service_plan import ServicePlan
 
 SERVING, NOT_SERVING, DOWN, UNKNOWN = "serving", "not serving", "down", "unknown"
+IN_PART = "serving in part"
+"""The state of a workload of which some pods serve, and others do not."""
 
 _CLOCK_SECONDS = 1.0
 """The age of a process is not known more exactly."""
@@ -21,7 +23,7 @@ _NAMES = 6
 
 
 class NodeState(NamedTuple):
-    """A node as it was read. ``state`` is SERVING, NOT_SERVING (it runs), DOWN or UNKNOWN."""
+    """A node as it was read. ``state`` is SERVING, IN_PART, NOT_SERVING (it runs), DOWN or UNKNOWN."""
 
     state: str = UNKNOWN
     held: bool = False
@@ -35,6 +37,16 @@ class NodeState(NamedTuple):
     cause: str | None = None
     """Why it does not serve, in a line from its log or its manager."""
     evidence: str | None = None
+    start_timeout: float | None = None
+    restarts: int = 0
+    """How often something has restarted it by itself."""
+    coming: bool = False
+    """Whether its manager is about to start it by itself."""
+    suspended: bool = False
+    answers: bool = False
+    """Whether its health URL answers, with whatever status."""
+    pods: Sequence[int] | None = None
+    """How many pods of a workload serve, and how many it should have."""
 
     @classmethod
     def of(cls, node: Node) -> NodeState:
@@ -42,8 +54,10 @@ class NodeState(NamedTuple):
             return cls()
         marked, intact = node.mode == HELD, bool(node.probe.get("hold_intact"))
         cause = node.probe.get("cause") or {}
+        ready = node.workload.get("ready")
+        unwell = IN_PART if ready else NOT_SERVING
         return cls(
-            state=DOWN if not node.running else NOT_SERVING if node.is_down else SERVING,
+            state=DOWN if not node.running else unwell if node.is_down else SERVING,
             held=marked and intact,
             hold_undone=marked and not intact,
             on_timelock=node.own_mode == TIMELOCK and (marked or not node.process.older_than_file),
@@ -51,7 +65,18 @@ class NodeState(NamedTuple):
             read_at=(node.facts.get("taken") or {}).get("wall"),
             cause=cause.get("line"),
             evidence=cause.get("evidence"),
+            start_timeout=node.probe.get("start_timeout"),
+            restarts=node.probe.get("restarts") or 0,
+            coming=bool(node.probe.get("coming")),
+            suspended=bool(node.process.suspended),
+            answers=bool((node.probe.get("health") or {}).get("status")),
+            pods=None if ready is None else [ready, node.replicas],
         )
+
+    @property
+    def serves(self) -> bool:
+        """Whether it serves at all: a workload does so with one pod."""
+        return self.state in (SERVING, IN_PART)
 
     @property
     def description(self) -> str:
@@ -62,8 +87,9 @@ class NodeState(NamedTuple):
             return f"configuration rewritten by somebody else, and {'down' if self.state == DOWN else 'started'}"
         if self.held:
             return "down, and kept from starting" if self.state == DOWN else "running, and kept from starting again"
-        if self.state == SERVING:
-            return "serving on TimeLock" if self.on_timelock else "serving"
+        if self.serves:
+            pods = " with {} of {} pods".format(*self.pods) if self.pods and self.state == IN_PART else ""
+            return f"serving on TimeLock{pods}" if self.on_timelock else f"serving{pods}"
         return DOWN if self.state == DOWN else "running, but not serving"
 
     def has_restarted(self, seconds: float) -> bool:
@@ -96,8 +122,13 @@ def abbreviate_names(names: Sequence[str]) -> str:
 
 
 def availability(states: Mapping[str, NodeState]) -> str | None:
-    """Whether the service is "up", "down" or up on some nodes; None if no node that serves was read, and one may."""
+    """Whether the service is "up", "down", or up in part; None if no node that serves was read, and one may."""
     found = [one.state for one in states.values()]
-    if SERVING not in found:
+    if not any(one.serves for one in states.values()):
         return None if UNKNOWN in found else DOWN
-    return "up" if set(found) == {SERVING} else f"up on {found.count(SERVING)} of {len(found)} nodes"
+    if set(found) == {SERVING}:
+        return "up"
+    serving, wanted = map(sum, zip(*(one.pods or (one.serves, 1) for one in states.values())))
+    if all(one.pods for one in states.values()):
+        return f"up, and serves with {serving} of {wanted} pods"
+    return f"up on {serving} of {wanted} nodes"

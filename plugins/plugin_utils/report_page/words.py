@@ -130,6 +130,8 @@ def _of_the_end(service: dict) -> list:
     if end.get("turned_back"):
         back = f"The bound was made live at {grouped(end['restored_to'])}."
         return ["No node came to serve where it was to go.", back if end["restored_to"] else "It was renamed back."]
+    if end.get("in_part"):
+        return [f"{end['in_part']}."]
     if (end["failure"] or {}).get("step") in verdict.AFTER_THE_STEPS:
         return ["All its steps were done, but the last reading does not show the service as they left it."]
     if end["outcome"] not in where:

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from datetime import datetime
 from typing import Any
 
-from ..node_state import SERVING, abbreviate_names, states_of
+from ..node_state import abbreviate_names, states_of
 from ..service_plan import ServicePlan
 
 
@@ -41,6 +41,6 @@ def _still_down(stops: Mapping[str, str], now: ServicePlan | None) -> str:
     since = datetime.fromisoformat(min(stops.values()))
     states = list(states_of(now).values()) if now else []
     read_at = max((one.read_at for one in states if one.read_at), default=None)
-    if read_at is None or any(one.state == SERVING for one in states):
+    if read_at is None or any(one.serves for one in states):
         return f"told to stop at {since:%H:%M:%S} UTC: {abbreviate_names(list(stops))}"
     return f"outage {max(0.0, read_at - since.timestamp()):.0f} s so far, since {since:%H:%M:%S} UTC"

@@ -10,8 +10,9 @@ from collections.abc import Mapping, Sequence
 from typing import Callable, List, NamedTuple
 
 from ...printable import printable
-from ..node_state import SERVING, abbreviate_names, availability, describe_nodes, states_of
+from ..node_state import SERVING, abbreviate_names, availability, group_by_text, states_of
 from ..service_plan import ServicePlan
+from .conditions import describe_service
 from .instructions import STATUS, Instruction, instructions, log_causes, shortened, without_next_run
 from .status import status_of
 
@@ -20,6 +21,8 @@ ToType = Callable[[str, str], List[str]]
 
 LINES = 21
 """A terminal has 24 lines, of which the report's path and the prompt need some."""
+
+_REASONS = 2
 
 _COMMANDS = 6
 """Only nodes that are started by hand, each in its own way, have more. status.yml lists them all."""
@@ -43,12 +46,12 @@ class Failed(NamedTuple):
     @classmethod
     def of(
         cls, name: str, result: str, failures: Sequence[Mapping[str, str]], needs: Sequence[str],
-        now: ServicePlan | None, own_playbook: str | None,
+        now: ServicePlan | None, own_playbook: str | None, missing: Mapping[str, str],
     ) -> Failed:  # fmt: skip
         """``result`` is a sentence on what the run did, and ``needs`` are what is left for an administrator.
 
         ``now`` is the last reading, if there is one. ``own_playbook`` is given if the store's record does not know what
-        this run was to do, so that it can be tried again.
+        this run was to do, so that it can be tried again. ``missing`` says why each node does not serve.
         """
         details = [f"Cause ({one['code']}): {shortened(one['found'])}" for one in failures]
         if now is None:
@@ -57,10 +60,16 @@ class Failed(NamedTuple):
         states, status = states_of(now), status_of(now)
         state, first = availability(states), status["first"]
         is_up = all(one.state == SERVING for one in states.values())
-        details = [f"Nodes: {describe_nodes(states)}.", *details] if not is_up else details
+        details = [f"Nodes: {describe_service(now)}.", *details] if not is_up else details
         # A node's own failure has its cause already.
         said = " ".join(one["found"] for one in failures)
-        details += [f"Log of {line}" for line in log_causes(states) if line.partition(":")[0] not in said][:1]
+        # The run's own reason for a node says more than its log.
+        reasons = {
+            node: why for node, why in missing.items() if why not in (states[node].cause, states[node].description)
+        }
+        others = [f"Not serving: {nodes}: {shortened(why)}" for why, nodes in group_by_text(reasons) if why not in said]
+        logs = log_causes({node: one for node, one in states.items() if node not in reasons})
+        details += [*others[:_REASONS], *[f"Log of {line}" for line in logs if line.partition(":")[0] not in said][:1]]
         if own_playbook and is_up and not (now.resuming or status["alarming"]):
             first, typed = None, [Instruction("When that is fixed", own_playbook)]
         else:

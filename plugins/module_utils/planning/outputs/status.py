@@ -13,9 +13,10 @@ from ...printable import printable
 from ..checks.node_checks import DOWN
 from ..facts import EMBEDDED_MODES, NEW, OF_TIMELOCK, RENAME, REVERSE
 from ..next_command import Next
-from ..node_state import DOWN as IS_DOWN, NOT_SERVING, describe_nodes, states_of
+from ..node_state import DOWN as IS_DOWN, IN_PART, NOT_SERVING, availability, states_of
 from ..service_plan import ServicePlan, service_plans
 from ..sessions.spare_poolers import UNNAMED
+from .conditions import RESTARTING, STARTING, condition_lines, conditions_of, describe_service, is_only_starting
 from .instructions import STATUS, instructions, log_causes
 
 MUST_NOT_BE = (
@@ -46,6 +47,7 @@ old number.
 
 YES, NO, BETWEEN, UNKNOWN = "yes", "no", "in between", "?"
 NOT_CHECKED = "not checked"
+WAIT, SEE_THE_LOG = "wait", "see the log"
 BY_OTHERS = "none: its own migration, or by hand"
 
 _COLUMNS = {
@@ -69,7 +71,8 @@ def fleet_status(plan: dict, command_for: CommandFor = no_command) -> dict:
     The lines show the ``command`` to type, if ``command_for`` gives one.
 
     Each service has ``state`` and ``do``; its mode by ``configuration`` and by ``store``; ``timelock``, the counter of
-    its namespace or why it is unknown; whether these ``agree``; how many nodes are ``up``; ``lock``; ``last_run``; the
+    its namespace or why it is unknown; whether these ``agree``; how many nodes are ``up``, and the
+    ``conditions`` of those that do not simply serve; ``lock``; ``last_run``; the
     ``codes`` of its findings, and whether they are ``alarming``; and the keys of its way out, as status_of has them.
     """
     plans = service_plans(plan["services"])
@@ -77,15 +80,13 @@ def fleet_status(plan: dict, command_for: CommandFor = no_command) -> dict:
     for now in services.values():
         now["command"] = command_for(now["do"])
     rows = [("SERVICE", *_COLUMNS)]
-    shown = {name: _shown(now) for name, now in services.items()}
-    for name in (name for name, service in plans.items() if service.down):
-        shown[name]["state"] += ", down"
+    shown = {name: _shown(plans[name], now) for name, now in services.items()}
     rows += [(name, *(now[key] for key in _COLUMNS.values())) for name, now in shown.items()]
     widths = [max(len(row[column]) for row in rows) for column in range(len(rows[0]))]
     lines = ["  ".join(cell.ljust(width) for cell, width in zip(row, widths)).rstrip() for row in rows]
     lines += [refusal["msg"] for refusal in plan["refusals"]]
     for name, service in plans.items():
-        lines += [f"{name}: {refusal['msg']}" for refusal in _findings(service)]
+        lines += [f"{name}: {refusal['msg']}" for refusal in _findings(service, services[name]["do"] == WAIT)]
         lines += [f"{name}: {line}" for line in trouble(service, services[name], command_for)]
     lines += note_lines(plan["services"])
     unseen = UNSEEN if not services else UNSEEN[:1]
@@ -94,10 +95,14 @@ def fleet_status(plan: dict, command_for: CommandFor = no_command) -> dict:
     return {"lines": [printable(line) for line in lines], "services": services, "alarming": alarming}
 
 
-def _shown(now: dict) -> dict:
+def _shown(service: ServicePlan, now: dict) -> dict:
     """A service's row. The JSON keeps the value that scripts know."""
     state = "rolling back" if now["state"] == _ROLLING_BACK else now["state"]
-    return {**now, "state": state, "do": now["command"] or now["do"]}
+    nodes, conditions = states_of(service), now["conditions"].values()
+    state += f", {IS_DOWN}" if service.down and availability(nodes) == IS_DOWN else ""
+    state += "".join(f", {one}" for one in (STARTING, RESTARTING) if one in conditions)
+    pods = ["{}/{} pods".format(*one.pods) for one in nodes.values() if one.pods and one.state == IN_PART]
+    return {**now, "state": state, "up": ", ".join(pods) or now["up"], "do": now["command"] or now["do"]}
 
 
 _ROLLING_BACK = "on the way back"
@@ -108,10 +113,13 @@ def _next(service: ServicePlan) -> Next:
     return Next(**(service.next or {"do": STATUS}))
 
 
-def _findings(service: ServicePlan) -> list:
-    """What is wrong with a service. That a migration would be refused does not matter while another run is to go on."""
+def _findings(service: ServicePlan, waits: bool) -> list:
+    """What is wrong with a service. That a migration would be refused does not matter while another run is to go on,
+    or while the service ``waits`` for nodes that start.
+    """
     own = [one for one in service.refusals if not service.resuming or _must_not_be(one["code"], service)]
-    return list({one["msg"]: one for one in (*own, *_next(service).refusals, *service.drifted)}.values())
+    found = service.drifted if waits else (*own, *_next(service).refusals, *service.drifted)
+    return list({one["msg"]: one for one in found}.values())
 
 
 def trouble(service: ServicePlan, now: dict, command_for: CommandFor) -> list:
@@ -120,10 +128,15 @@ def trouble(service: ServicePlan, now: dict, command_for: CommandFor) -> list:
     ``now`` is the result of status_of.
     """
     states, held = states_of(service), service.held_since
-    is_amiss = service.resuming or any(one.state in (IS_DOWN, NOT_SERVING) for one in states.values())
-    if service.todo == NEW or not (is_amiss or now["again"]):
+    is_amiss = service.resuming or any(one.state in (IS_DOWN, NOT_SERVING, IN_PART) for one in states.values())
+    if service.todo == NEW:
         return []
-    lines = [f"{describe_nodes(states)}.", *log_causes(states)] if is_amiss else []
+    conditions = condition_lines(conditions_of(service))
+    if now["do"] == WAIT:
+        return [f"{describe_service(service)}.", *conditions]
+    if not (is_amiss or now["again"]):
+        return conditions
+    lines = [f"{describe_service(service)}.", *conditions, *log_causes(states)] if is_amiss else conditions
     lines += [f"down since {min(held.values())}."] if held and service.down else []
     typed = [(one.purpose, command_for(one.do) or one.do) for one in instructions(now, after_failure=False)]
     return lines + [f"{purpose}, type: {command}" for purpose, command in typed]
@@ -146,15 +159,20 @@ def status_of(service: ServicePlan) -> dict:
     wrong = [code for code in (*MUST_NOT_BE, *VANISHED) if code in codes and _must_not_be(code, service)]
     record = service.record or {}
     holder = record.get("holder")
+    waits = is_only_starting(service) and not (wrong or service.resuming or service.repair)
     state, way_out = _state(service, wrong, codes), _way_out(service, wrong)
+    if waits:
+        way_out = {**dict.fromkeys(way_out), "start": {}}
+    conditions = {node: one.name for node, one in conditions_of(service).items()}
     up = list(service.up.values())
     unread = service.store is None and not record
     no_lock = UNKNOWN if unread else "free"
     return {
         "state": state,
-        "do": _do(service, way_out),
+        "do": WAIT if waits else _do(service, way_out, RESTARTING in conditions.values()),
         **way_out,
         "nodes": {node: one.state for node, one in states_of(service).items()},
+        "conditions": conditions,
         "configuration": _configuration(service),
         "store": _store(service),
         "timelock": _counter(service),
@@ -221,12 +239,12 @@ def _way_out(service: ServicePlan, wrong: list) -> dict:
     }
 
 
-def _do(service: ServicePlan, way_out: dict) -> str:
+def _do(service: ServicePlan, way_out: dict, is_restarting: bool) -> str:
     if way_out["first"]:
         return f"see {way_out['first']['code']}"
     if service.todo == NEW:
         return "configure it for TimeLock before its first start"
-    return way_out["then"] or "nothing"
+    return way_out["then"] or (SEE_THE_LOG if is_restarting else "nothing")
 
 
 def _configuration(service: ServicePlan) -> str:

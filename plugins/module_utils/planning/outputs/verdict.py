@@ -27,9 +27,11 @@ from ..facts import (
     REVERSED,
     WAS_PUT_BACK,
 )
-from ..node_state import SERVING, UNKNOWN, availability, describe_nodes, states_of
+from ..node_state import UNKNOWN, availability, states_of
 from ..service_plan import ServicePlan, service_plans
+from .conditions import describe_service
 from .downtime import downtime
+from .in_part import arrived_in_part, missing_nodes
 from .instructions import without_next_run
 from .last_screen import Failed, ToType, last_screen, lines_of, plain_command_lines
 from .status import CommandFor, no_command, status_of, trouble
@@ -130,7 +132,7 @@ def verdict(
             end.update(_confirmed(service, voices[name], end, now))
         else:
             now = None if outcome(service, voices[name]) in (FAILED, *_done(service)) else service
-        ends[name] = {**end, **_as_read(now)}
+        ends[name] = {**end, **_as_read(now), **_in_part(service, voices[name], end, now)}
         lines += _lines(service, ends[name], now, terminal.command_for)
         if end["outcome"] not in _GOOD:
             failed.append(_failed(plan, service, ends[name], voices[name], now, terminal.playbook))
@@ -189,14 +191,23 @@ def _is_embedded(now: ServicePlan) -> bool:
 def _as_read(now: ServicePlan | None) -> dict:
     """The nodes that serve, and the status. Both are None if the service was not read after its steps."""
     states = states_of(now) if now else {}
-    serving = [node for node, one in states.items() if one.state == SERVING]
+    serving = [node for node, one in states.items() if one.serves]
     is_known = bool(states) and bool(serving or UNKNOWN not in [one.state for one in states.values()])
     return {
         "serving": serving if is_known else None,
         "now": status_of(now) if now else None,
-        "nodes": describe_nodes(states) if now else None,
+        "nodes": describe_service(now) if now else None,
         "evidence": {node: one.evidence for node, one in states.items() if one.evidence},
     }
+
+
+def _in_part(service: ServicePlan, voice: dict, end: dict, now: ServicePlan | None) -> dict:
+    """The nodes that are ``missing`` from a service that has failed, and whether the others have arrived."""
+    if not now or end["outcome"] != FAILED:
+        return {"missing": {}, "in_part": None}
+    missing = missing_nodes(now, (voice.get("timelock_left") or {}).get("nodes_down") or {})
+    has_not_turned = "timelock_given_up" not in voice and not status_of(now)["alarming"]
+    return {"missing": missing, "in_part": arrived_in_part(service, now) if has_not_turned else None}
 
 
 def _told(failure: Mapping) -> dict:
@@ -217,6 +228,8 @@ def _failed(plan: dict, service: ServicePlan, end: dict, voice: dict, now: Servi
         result = f"The plan has refused it, and nothing was touched.{more}"
     elif end["outcome"] == NOT_BEGUN:
         result = "The run has not begun with it."
+    elif end["in_part"]:
+        result = f"{end['in_part']}."
     elif (end["failure"] or {}).get("step") in AFTER_THE_STEPS:
         result = f"It was {goal}, but the last reading does not show it as the run left it."
     else:
@@ -233,7 +246,7 @@ def _failed(plan: dict, service: ServicePlan, end: dict, voice: dict, now: Servi
     again = None if any(one["code"] in _NOT_FOR_THIS_SERVICE for one in causes) else playbook
     was_touched = bool((voice.get("timelock_intent") or {}).get("document"))
     needs = service.rollback_needs if (voice.get("timelock_restored") or {}).get("bound") else []
-    return Failed.of(service.service, result, causes, needs, now, None if was_touched else again)
+    return Failed.of(service.service, result, causes, needs, now, None if was_touched else again, end["missing"])
 
 
 _LOST = (
@@ -340,6 +353,8 @@ def _lines(service: ServicePlan, end: dict, now: ServicePlan | None, command_for
         lines.append(f"{name}: in step '{end['failure']['step']}': {_without_run(end['failure'])}")
     if end["left"]:
         lines.append(f"{name}: {end['left']}.")
+    if end["in_part"]:
+        lines.append(f"{name}: {end['in_part']}. Nodes: {end['nodes']}.")
     if end["watched_seconds"] is not None:
         lines.append(
             f"{name}: its nodes were watched for only {end['watched_seconds']} s. status.yml reads them again."

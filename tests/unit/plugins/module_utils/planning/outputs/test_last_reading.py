@@ -14,7 +14,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.node_sta
     availability,
     describe_nodes,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import status_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status, status_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.steadiness import seconds_to_wait
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.verdict import (
     Terminal,
@@ -48,7 +48,7 @@ def read(states, store, after=STEADY, spoil=lambda look: None):
     for node in nodes:
         node["look"]["taken"] = {"wall": STEPS_ENDED + after}
     spoil(nodes[1]["look"])
-    timelock = {"refusals": [], "namespaces": ["orders"]}
+    timelock = {"refusals": [], "namespaces": ["orders", "shop"]}
     return plan_fleet(nodes, {"orders": store}, timelock, fleets.settings())["services"]["orders"]
 
 
@@ -189,3 +189,57 @@ def test_of_forty_failed_services_the_screen_has_those_that_are_down_the_count_a
     assert len(screen) <= 23 and len(told["failures"]) == 41
     assert waiting == "Not begun: later." and first.startswith("s30 is down.")
     assert count.startswith("40 services have failed, and 10 of them are not wholly up. Read on in the report")
+
+
+WHY = "orders-2: /opt/orders/install.yml cannot be written: No space left on device."
+LEFT_OUT = {
+    **FAILED,
+    "timelock_left": {"way": "forward", "as_it_was": False, "words": "left", "nodes_down": {"orders-2": WHY}},
+}
+UNFINISHED = fleets.invalidated(record=fleets.record())
+GUARDED = fleets.invalidated(guarded=True, record=fleets.record(direction="reverse"))
+RENAMING = fleets.invalidated(record=fleets.record(direction="rename", rename_to="shop", renamed_from="orders"))
+ONE_MISSING = "and one node is missing: orders-2."
+
+
+@pytest.mark.parametrize(
+    ("todo", "others", "store", "result"),
+    [
+        ("migrate", "timelock", UNFINISHED, f"Its store is migrated, {ONE_MISSING}"),
+        ("migrate", "leader", EMBEDDED, "It is not migrated."),
+        ("reverse", "leader", GUARDED, f"Its store is rolled back, {ONE_MISSING}"),
+        ("reverse", "timelock", MIGRATED, "It is not rolled back."),
+        ("rename", "timelock shop", RENAMING, f"Its namespace is renamed, {ONE_MISSING}"),
+        ("rename", "timelock", MIGRATED, "It is not renamed."),
+    ],
+)
+def test_of_a_service_that_serves_in_part_a_run_says_where_it_is_which_node_is_missing_and_why(
+    todo, others, store, result
+):
+    plan = run_of({"orders": {**read(LEADERS, EMBEDDED), "todo": todo, "namespace": "shop"}})
+    told = verdict(plan, {"orders": LEFT_OUT}, {}, False, {"orders": read((others, "held", others), store)})
+    end = told["services"]["orders"]
+    assert told["last_screen"][0] == f"orders is up on 2 of 3 nodes. {result}"
+    assert f"  Not serving: {WHY}" in told["last_screen"] and told["not_migrated"] == ["orders"]
+    assert (end["serving"], end["missing"]) == (["orders-1", "orders-3"], {"orders-2": WHY.partition(": ")[2]})
+
+
+@pytest.mark.parametrize(
+    ("ready", "headline"),
+    [
+        (2, "orders is up, and serves with 2 of 3 pods. Its store is migrated, and one pod is missing."),
+        (0, "orders is down. It is not migrated."),
+    ],
+)
+def test_a_workload_is_down_only_if_no_pod_serves(ready, headline):
+    (node,) = fleets.nodes("timelock sick")
+    before = read(LEADERS, EMBEDDED)
+    now = plan_fleet([node], {"orders": UNFINISHED}, fleets.TIMELOCK, fleets.settings())["services"]["orders"]
+    node["look"]["probe"]["workload"] = {"replicas": 3, "ready": ready}
+    now["node_states"] = {"orders-1": NodeState.of(Node.of(node))._asdict()}
+    told = verdict(
+        run_of({"orders": before}), {"orders": LEFT_HELD}, {}, False, {"orders": {**now, "refusals": [], "drifted": []}}
+    )
+    assert told["last_screen"][0] == headline
+    row = fleet_status(run_of({"orders": now}))["lines"][1]
+    assert ("2/3 pods" in row, ", down" in row) == (bool(ready), not ready)

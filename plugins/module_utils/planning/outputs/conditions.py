@@ -1,0 +1,109 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Tells apart the nodes that do not simply serve: starting, restarting, hung, unhealthy or dead."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from datetime import datetime, timezone
+from typing import NamedTuple
+
+from ...run import journal
+from ..node_state import DOWN, IN_PART, NOT_SERVING, SERVING, UNKNOWN, NodeState, group_by_text, states_of
+from ..service_plan import ServicePlan
+from .expected import format_duration
+
+STARTING, RESTARTING, HUNG, UNHEALTHY, DEAD = "starting", "restarting", "hung", "unhealthy", "dead"
+
+_CLOCK_SECONDS = 1.0
+
+
+class Condition(NamedTuple):
+    """``words`` say what was read that makes it so; there are none where the node's state says all."""
+
+    name: str
+    words: str = ""
+
+
+def conditions_of(service: ServicePlan) -> dict[str, Condition]:
+    """The condition of each node that was read, is not held, and does not simply serve."""
+    found = {
+        node: _condition(one, _was_waited_for(service, node, one), _lacks_nothing(service, one))
+        for node, one in states_of(service).items()
+        if one.state != UNKNOWN and not one.held
+    }
+    return {node: condition for node, condition in found.items() if condition}
+
+
+def is_only_starting(service: ServicePlan) -> bool:
+    """Whether nodes are starting, and all others serve."""
+    starting = {node for node, one in conditions_of(service).items() if one.name == STARTING}
+    return bool(starting) and starting == {node for node, one in states_of(service).items() if one.state != SERVING}
+
+
+def describe_service(service: ServicePlan) -> str:
+    """The nodes, grouped by their state as in ``describe_nodes``. Of one that starts it says since when."""
+    states, conditions = states_of(service), conditions_of(service)
+    texts = {node: one.description for node, one in states.items()}
+    for node in (node for node, one in conditions.items() if one.name == STARTING):
+        starting = f"starting since {_since(states[node])}"
+        texts[node] = f"{texts[node]}, and {starting}" if states[node].state == IN_PART else starting
+    return "; ".join(f"{nodes}: {text}" for text, nodes in group_by_text(texts))
+
+
+def condition_lines(conditions: Mapping[str, Condition]) -> list[str]:
+    """What was read of the nodes with these ``conditions``."""
+    said = group_by_text({node: one.words for node, one in conditions.items() if one.words})
+    return [f"{nodes} {words}." for words, nodes in said]
+
+
+def _condition(node: NodeState, was_waited_for: bool, lacks_nothing: bool) -> Condition | None:
+    restarted = f"has been restarted {'once' if node.restarts == 1 else f'{node.restarts} times'}"
+    if node.state == DOWN:
+        if node.coming and node.restarts:
+            return Condition(RESTARTING, f"is in a crash loop: it {restarted}, and its manager will start it again")
+        if node.coming:
+            return Condition(STARTING, "has no process yet, and its manager is about to start it")
+        return Condition(DEAD)
+    if node.suspended:
+        return Condition(HUNG, "is hung: its process is suspended")
+    if node.up_for is None or node.start_timeout is None:
+        return None
+    age, timeout = format_duration(node.up_for), format_duration(node.start_timeout)
+    is_young = node.up_for <= node.start_timeout and not was_waited_for
+    # One crash may have passed, so a node that starts after it gets its time.
+    if is_young and node.restarts > (0 if node.state == SERVING else 1):
+        loop = "is in a crash loop" if node.restarts > 1 else "may be in a crash loop"
+        return Condition(RESTARTING, f"{loop}: its process is young ({age}), and it {restarted}")
+    if node.state == SERVING:
+        return None
+    if is_young and lacks_nothing:
+        return Condition(STARTING, f"may take {timeout} to start (atlasdb_start_timeout), and has had {age}")
+    if node.state == NOT_SERVING and not (node.answers or node.pods or is_young):
+        return Condition(HUNG, f"is hung: its process is {age} old, is past its start, and does not answer")
+    return Condition(UNHEALTHY)
+
+
+def _lacks_nothing(service: ServicePlan, node: NodeState) -> bool:
+    """Whether it has what it needs to serve. Without its store or TimeLock, waiting does not help."""
+    return service.store is not None and not (node.on_timelock and service.timelock == "unusable")
+
+
+def _was_waited_for(service: ServicePlan, name: str, node: NodeState) -> bool:
+    """Whether the last run has seen this very process serve, or has given up on it. Its start is over then."""
+    if node.read_at is None or node.up_for is None:
+        return False
+    return any(
+        node.read_at - node.up_for <= datetime.fromisoformat(one["time"]).timestamp() + _CLOCK_SECONDS
+        for one in (service.record or {}).get("journal") or ()
+        if (one["node"], one["effect"]) == (name, journal.EFFECTS["node_online"])
+        and one["came"] not in (journal.BEGUN, journal.UNKNOWN)
+    )
+
+
+def _since(node: NodeState) -> str:
+    if node.read_at is None or node.up_for is None:
+        return "a moment ago"
+    return f"{datetime.fromtimestamp(node.read_at - node.up_for, timezone.utc):%H:%M:%S} UTC"
