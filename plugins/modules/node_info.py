@@ -158,12 +158,14 @@ cause:
   description:
     - Why the node does not serve, without secrets. Null if it serves, or is held and down with its ports free.
     - It has what was logged since a run last started the node. If no run did, it has the lines of the last hour.
+      Of a process that runs, and that its manager has not restarted, it has only that one's lines.
   returned: success
   type: dict
   version_added: 0.4.0
   contains:
     line:
-      description: The most telling part, in at most 160 characters, such as a full disk or the last error.
+      description: The most telling part, in at most 160 characters, such as a full disk or the last error. Without
+        one it ends with C(no cause in the log).
       type: str
     evidence:
       description: What is wrong, and the last lines of each log.
@@ -180,7 +182,7 @@ switched:
       put in place.
     - C(was_running) and C(seen) describe the service before the hold that this switch ended.
     - C(embedded) has the hashes of the files before the last switch to TimeLock.
-    - The other keys are C(epoch), C(run_id), C(boot_id), C(ticks) and C(held_ticks).
+    - The other keys are C(epoch), C(run_id), C(boot_id), C(ticks), C(held_ticks) and C(served_at).
   returned: success
   type: dict
 as_switched:
@@ -222,9 +224,17 @@ coming:
   type: bool
   version_added: 0.5.0
 restarts:
-  description: How often the service manager has restarted the service by itself; null if that is not known.
+  description:
+    - How often the service has been restarted at least; null if that is not known.
+    - That is the manager's count. Without one, it is what the last O(service.start_timeout) seconds show in the log, in
+      the node's notes, or by the age of a wrapper.
   returned: success, on a host
   type: int
+  version_added: 0.5.0
+restarted_at:
+  description: When the process began that RV(restarts) has led to, by RV(clock); null without restarts or a process.
+  returned: success, on a host
+  type: float
   version_added: 0.5.0
 ended:
   description: How the last process ended, such as C(was killed by SIGKILL); null if that is not known.

@@ -18,7 +18,8 @@ import time
 from ..refusal import Refusal
 from . import offline, staging
 from .commands.launch import predict_stop
-from .failed_start.cause import Cause, shorten
+from .failed_start.cause import NO_CAUSE, Cause, shorten
+from .failed_start.restarts import restarts_of
 from .files import disk, hold, plain_file, switching
 from .files.config_in_use import named_instead
 from .files.epoch import read_epoch
@@ -79,8 +80,6 @@ def look(
         },
         "start_timeout": node.service.start_timeout,
         "coming": seen.state.coming,
-        "restarts": seen.state.restarts,
-        "ended": seen.state.ended or None,
         "clock": time.time(),
         "java_options": java_options(node.processes, seen.pids),
         "named_instead": named_instead(node.processes, seen.pids, paths),
@@ -89,33 +88,36 @@ def look(
         "manager_state": seen.state.words,
         **predict_stop(node, seen),
         "health": health,
-        "cause": None if marker and not (seen.running or holders) else _cause(node, seen, process, health, log_path),
+        **_course(node, seen, process, health, log_path, bool(not marker or seen.running or holders)),
         **probe_own_files(node, seen, folders, required_files),
         "reach": _reach(node, seen, marker or record, timelock) if timelock else None,
         "python": platform.python_version(),
     }
 
 
-def _cause(node: Node, seen: Look, process: dict, health: dict | None, log_path: str) -> dict[str, str] | None:
-    """Why the node does not serve; None if it does."""
+def _course(node: Node, seen: Look, process: dict, health: dict | None, log_path: str, is_told: bool) -> dict:
+    """``cause``, why the node does not serve, if it ``is_told``; how its last process ``ended``; and its restarts."""
     closed = sorted(set(node.service.ports) - set(process["listening_own"]))
+    what = ""
     if not seen.running:
         what = f"it has no process: {seen.state.words}"
     elif closed:
         what = f"it does not listen on port {', '.join(map(str, closed))}"
     elif health is not None and not health["ok"]:
         what = health["detail"]
-    else:
-        return None
+    restarts, began = restarts_of(node, seen, log_path)
+    course = {"restarts": restarts, "restarted_at": began if restarts else None}
+    if not (what and is_told):
+        return {**course, "cause": None, "ended": seen.state.ended or None}
     cause = Cause(node, log_path)
-    cause.see(seen.pids)
-    told = cause.tell(seen)
+    cause.see(seen)
+    # Where the manager restarts it, an earlier process has logged why.
+    told = cause.tell(seen, began=0.0 if seen.state.restarts else began or 0.0)
     taken = describe_holders(node.probe.port_holders(seen))
     what = f"{what}, and {taken}" if taken else what
-    return {
-        "line": shorten(taken) or told.line or shorten(what),
-        "evidence": f"{node.service.name} does not serve: {what}. {told.evidence}",
-    }
+    line = shorten(taken) or shorten(told.line or what, f"; {NO_CAUSE}" if told.lacks_cause else "")
+    evidence = f"{node.service.name} does not serve: {what}. {told.evidence}"
+    return {**course, "cause": {"line": line, "evidence": evidence}, "ended": told.ended or None}
 
 
 def _how_to_start(node: Node) -> str:

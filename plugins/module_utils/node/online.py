@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import time
+from datetime import datetime
 from typing import NamedTuple
 
 from ..refusal import Refusal
@@ -14,11 +15,13 @@ from . import offline, staging
 from .commands import launch, login
 from .commands.as_service import resolve_for
 from .commands.command import Command, Outcome
-from .failed_start.cause import Cause, shorten
+from .failed_start.cause import NO_CAUSE, Cause, shorten
+from .failed_start.restarts import SERVED_AT
 from .files import disk, hold, switching
 from .files.epoch import Run
 from .files.names import is_hold
 from .files.rewriting import SAME, UNDONE, Rewritten, Watch
+from .managers.interface import OUT_OF_MEMORY
 from .node import Node
 from .offline import Restarts
 from .processes.port_holders import describe_holders
@@ -43,6 +46,7 @@ _SEE_LOG = "Fix what the node's log says, on the node or in the inventory."
 _CHECK_COMMAND = "Fix what the node's log says. If it shows no start, correct atlasdb_start_command."
 _MAY_BE_SLOW = f"{_SEE_LOG} If it only starts slowly, raise atlasdb_start_timeout."
 _FREE_THE_PORT = "Another process has that port. See whose it is, and end it or give it another port."
+_MORE_MEMORY = "Give the service more memory (its unit's or container's limit, or the host's), or a smaller heap."
 _SLOW_TO_END = (
     "It was told to end. See in its log why it takes so long, or end it with kill and its number. Once it has ended,"
     " the node is down until a run starts it."
@@ -249,6 +253,7 @@ class Starting:
                 " configuration.",
                 "It may use the old one: stop it by hand, and see that it is gone.",
             )
+        self._cause.leave_out(look)
         return not look.running
 
     def _older(self, look: Look) -> list[Process]:
@@ -293,7 +298,7 @@ class Starting:
         while True:
             looked_at = time.monotonic()
             look = self._node.probe.look(self._seen)
-            self._cause.see(look.pids)
+            self._cause.see(look)
             self._mains |= {look.main} if look.main else set()
             has_strays = self._end_strays(look)
             owes_start = owes_start or has_strays
@@ -361,11 +366,13 @@ class Starting:
         return proof, None
 
     def _keep_sight(self, look: Look) -> None:
-        """Remember a service that was down at its hold, and so has not been seen before."""
+        """Remember when the start has ended well, and a service that was down at its hold, and so was not yet seen."""
         record = switching.in_place(self._node.install)
+        notes: dict[str, object] = {SERVED_AT: datetime.now().timestamp()} if self.started else {}
         if record and not record["was_running"]:
-            seen = {**(record.get("seen") or {}), **self._node.probe.describe(look)}
-            switching.note(self._node.install, {"seen": seen, "was_running": True})
+            notes.update(seen={**(record.get("seen") or {}), **self._node.probe.describe(look)}, was_running=True)
+        if notes:
+            switching.note(self._node.install, notes)
 
     def _undone(self) -> bool:
         self.rewritten = self._watch.rewritten()
@@ -398,10 +405,12 @@ class Starting:
         taken = describe_holders(self._node.probe.port_holders(look))
         line = taken or line
         found = f"{name} does not serve after its start: {missing.what}" + (f": {line.rstrip('.')}." if line else ".")
+        found += f" There is {NO_CAUSE}." if told.lacks_cause and not taken else ""
         if len(replaced := self._mains - set(look.pids)) >= _REPLACED:
             found += f" Something restarts it: {len(replaced)} of its processes have ended."
             do = f"{_SEE_LOG} {offline.PAUSE_IT}"
         rewritten = f" The start has rewritten {paths}." if paths else ""
+        do = _MORE_MEMORY if told.ended == OUT_OF_MEMORY else do
         do = _FREE_THE_PORT if taken else disk.FREE_SPACE if told.is_full else do
         raise Refusal(missing.code, f"{found}{rewritten} {said}", do)
 

@@ -20,7 +20,7 @@ from lab.node import configuration
 from lab.node.embedded import EmbeddedTimestamps
 from lab.node.failures import AtlasFailure, ClocksWentBackwards, ConfigurationRefused
 from lab.node.leader import LeaderTimestamps
-from lab.node.log import log
+from lab.node.log import log, log_start
 from lab.node.punch import WHEN_IDLE_SINCE, punch_every_minute
 from lab.node.server import serve
 from lab.node.service_http import Server
@@ -77,6 +77,7 @@ def _run(options: argparse.Namespace) -> None:
         options.config, options.runtime, options.root, options.runtime_root, options.atlasdb_version,
         os.environ if options.substitute else {},
     )  # fmt: skip
+    log_start(read.store.kind == "relational")
     store = bound_store(read.store, options.address)
     with contextlib.closing(store):
         store.open()

@@ -14,20 +14,19 @@ import stat
 import time
 import zlib
 from collections import Counter
-from collections.abc import Iterable
-from datetime import datetime, timezone
 from typing import NamedTuple
 
 from ..files import switching
 from ..node import Node
+from .entries import Entry, entries_of
 
 _READ_BYTES = 65536
 _END_BYTES = 256
 _KNOWN_LINES = 400
 _FILES = 3
 _RECENT_SECONDS = 3600
+_GRAIN_SECONDS = 1
 _NO_CAUSE = re.compile(r"\.(gz|zip|xz|zst|hprof|jfr)$|^(gc|requests?|access|metrics?|trace|audit)\b")
-_DATED = re.compile(r".{0,80}?(\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d)")
 
 
 class Marks(NamedTuple):
@@ -79,21 +78,27 @@ class Logs:
         named = [place if os.path.isdir(place) else os.path.dirname(place) for place in self.places]
         return [*(os.path.dirname(os.path.realpath(path)) for path in self._files()), *named]
 
-    def of_files(self) -> dict[str, str]:
-        """What is new in the files that were written last, by their paths."""
+    @property
+    def since(self) -> float:
+        """The Unix time before which nothing counts."""
+        return self.marks.at if self.marks else time.time() - _RECENT_SECONDS
+
+    def of_files(self, began: float = 0.0) -> dict[str, list[Entry]]:
+        """What is new in the files that were written last, by their paths; from the Unix time ``began``, if later."""
         news = {}
         for path, found in self._files().items():
-            text = self._new_in(path, found)
-            if text.strip():
-                news[path] = text
+            if found.st_mtime >= began and (entries := _from(began, self._new_in(path, found))):
+                news[path] = entries
             if len(news) == _FILES:
                 break
         return news
 
-    def of_manager(self) -> dict[str, str]:
-        """What is new in the manager's logs, by the heading of each."""
-        since = self.marks.at if self.marks else time.time() - _RECENT_SECONDS
-        return {heading: self._unknown(text, since) for heading, text in self._node.manager.logs(since).items()}
+    def of_manager(self, began: float = 0.0) -> dict[str, list[Entry]]:
+        """The same of the manager's logs, by the heading of each."""
+        logs = self._node.manager.logs(max(self.since, began))
+        # Its times may be of any zone, and only supervisord prints older lines.
+        oldest = max(self.since - _RECENT_SECONDS, began) if self._node.service.manager == "supervisord" else 0.0
+        return {heading: _from(oldest, entries_of(self._unknown(text))) for heading, text in logs.items()}
 
     def _files(self) -> dict[str, os.stat_result]:
         """The regular files at the places, the last written first.
@@ -111,24 +116,23 @@ class Logs:
                         files[path] = found
         return dict(sorted(files.items(), key=lambda file: -file[1].st_mtime_ns))
 
-    def _new_in(self, path: str, found: os.stat_result) -> str:
-        size = found.st_size
+    def _new_in(self, path: str, found: os.stat_result) -> list[Entry]:
+        size, written = found.st_size, found.st_mtime
         if self.marks is None:
-            oldest = time.time() - _RECENT_SECONDS
-            return _from(oldest, _tail(path, 0, size).splitlines()) if found.st_mtime > oldest else ""
+            return _from(self.since, entries_of(_tail(path, 0, size), written)) if written > self.since else []
         if path in self._emptied:
-            return _tail(path, 0, size)
+            return entries_of(_tail(path, 0, size), written)
         # The end is found under any name, so that a rotation changes nothing.
         begin = max((old for old, end in self.marks.ends if old <= size and _end(path, old) == end), default=0)
-        text = _tail(path, begin, size)
+        text, oldest = _tail(path, begin, size), written - _RECENT_SECONDS
         if not begin:
-            return self._unknown(text, found.st_mtime) if found.st_mtime > self.marks.at - _RECENT_SECONDS else ""
+            is_recent = written > self.marks.at - _RECENT_SECONDS
+            return _from(oldest, entries_of(self._unknown(text), written)) if is_recent else []
         # A node may have served for days since its start.
-        oldest = found.st_mtime - _RECENT_SECONDS
-        return _from(oldest, text.splitlines()) if oldest > self.marks.at else text
+        return _from(oldest if oldest > self.marks.at else 0.0, entries_of(text, written))
 
-    def _unknown(self, text: str, about: float) -> str:
-        """``text`` without the lines that were there at the marks, or are dated well before the time ``about``."""
+    def _unknown(self, text: str) -> str:
+        """``text`` without the lines that were there at the marks."""
         text = text if len(text) <= _READ_BYTES else text[-_READ_BYTES:].partition("\n")[2]
         known, lines = Counter(self.marks.lines.split() if self.marks else ()), []
         for line in text.splitlines():
@@ -137,23 +141,13 @@ class Logs:
                 lines.append(line)
         if len(lines) == 1 < len(text.splitlines()) and not text.endswith("\n") and text.endswith(lines[0]):
             return ""  # the log was cut within an old line
-        return _from(about - _RECENT_SECONDS, lines)
+        return "\n".join(lines)
 
 
-def _from(oldest: float, lines: Iterable[str]) -> str:
-    """The ``lines`` without those that are dated before ``oldest``, in UTC and in local time alike.
-
-    A line without a date belongs to the one before it.
-    """
-    kept, is_old = [], False
-    for line in lines:
-        if dated := _DATED.match(line):
-            with contextlib.suppress(ValueError, OverflowError):  # it is no date
-                date = datetime.fromisoformat(dated[1])
-                is_old = max(date.timestamp(), date.replace(tzinfo=timezone.utc).timestamp()) < oldest
-        if not is_old:
-            kept.append(line)
-    return "\n".join(kept)
+def _from(oldest: float, entries: list[Entry]) -> list[Entry]:
+    """The ``entries`` without those up to the last one that is dated before ``oldest``."""
+    old = [at for at, one in enumerate(entries) if one.at is not None and one.at < oldest - _GRAIN_SECONDS]
+    return entries[max(old, default=-1) + 1 :]
 
 
 def _checksum(line: str) -> str:

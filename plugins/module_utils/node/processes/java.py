@@ -80,12 +80,12 @@ def options_in(text: str) -> list[str]:
     return sorted(set(filter(_MATTERING.match, re.findall(r"""(?<![\w-])-D([^\s="']+)""", text))))
 
 
-_DETOUR = re.compile(r"(https?\.p|socksP)roxyHost|java\.net\.useSystemProxies|jdk\.net\.hosts\.file|sun\.net\.spi\.")
+DETOUR = re.compile(r"(https?\.p|socksP)roxyHost|java\.net\.useSystemProxies|jdk\.net\.hosts\.file|sun\.net\.spi\.")
 
 
 def routing_options(processes: Processes, pids: list[int]) -> list[str]:
     """The names of the options by which ``pids`` may take another route to a server than other programs do."""
-    return sorted({name for pid in pids for name in _options_of(processes, pid) if _DETOUR.match(name)})
+    return sorted({name for pid in pids for name in _options_of(processes, pid) if DETOUR.match(name)})
 
 
 def _options_of(processes: Processes, pid: int) -> set[str]:

@@ -132,7 +132,7 @@ class Ownership:
 
     def bears(self, pid: int) -> bool:
         """Whether the process itself listens on a port of the service, or holds its configuration."""
-        return self._listens(pid) or FileView(self._processes, pid).holds(self._path)
+        return self.listens(pid) or FileView(self._processes, pid).holds(self._path)
 
     def may_bear(self, pid: int) -> bool:
         """Whether the process itself is connected to something, or works where the configuration lies."""
@@ -175,10 +175,10 @@ class Ownership:
     def _rival(self, family: set[int], bearers: set[int]) -> str | None:
         """Why ``family`` is not the service, if another process has better evidence."""
         # The engine holds the host's port of a container.
-        if any(self._listens(pid) or self._processes.is_apart(pid, "net") for pid in bearers):
+        if any(self.listens(pid) or self._processes.is_apart(pid, "net") for pid in bearers):
             return None
         others = [pid for pid in sorted(set(self._everything) - family) if not self.why_never(pid)]
-        found = [pid for pid in others if self._listens(pid) and not (bearers and self.is_stranger(pid))]
+        found = [pid for pid in others if self.listens(pid) and not (bearers and self.is_stranger(pid))]
         if not found and not bearers:
             found = [pid for pid in others if self._is_connected(pid) and self.bears(pid)]
         return f"is not the service: that is {self.name(found[0])}" if found else None
@@ -186,7 +186,8 @@ class Ownership:
     def _family(self, pids: set[int]) -> set[int]:
         return descendants(pids, self._everything)
 
-    def _listens(self, pid: int) -> bool:
+    def listens(self, pid: int) -> bool:
+        """Whether the process itself listens on a port of the service."""
         return self._has_one(pid, self._listeners)
 
     def _is_connected(self, pid: int) -> bool:

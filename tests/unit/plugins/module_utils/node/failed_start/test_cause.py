@@ -4,9 +4,23 @@
 
 from __future__ import annotations
 
+import json
+import os
+import time
+
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.masking import MASK, secrets_in, secrets_in_environment
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.cause import excerpt
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.cause import excerpt, telling_line
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.hosts import (
+    LISTENING,
+    OWN,
+    WRAPPER,
+    host,
+)
+from hypothesis import given, strategies as st
+
+__all__ = ["host"]
 
 
 @pytest.mark.parametrize(
@@ -51,3 +65,120 @@ def test_the_cause_of_a_java_trace_is_not_pushed_out_by_its_frames_or_by_later_l
 def test_a_long_line_is_cut_after_its_secrets_are_masked_and_a_repeated_one_is_shown_once():
     shown = excerpt(f"{'x' * 195}hunter22-and-more{'y' * 9000}\n" + "again\n" * 30, {"hunter22-and-more"})
     assert len(shown) < 500 and "hunt" not in shown and shown.endswith("y | again")
+
+
+def test_a_private_key_that_an_entry_quotes_is_masked_to_its_end():
+    text = "ERROR cannot read -----BEGIN PRIVATE KEY-----\nMIIEvQ\nQIBADA\n-----END PRIVATE KEY-----\n"
+    assert "MIIE" not in excerpt(text, set()) + telling_line([text], set(), False)
+
+
+# Logged by the client 0.905.0 at starts that went well, and shortened; but for the last two.
+ORDINARY = [
+    ("INFO", "c.p.dialogue.hc5.ApacheHttpClientChannels", "Created Apache client {retryOnSocketException=ENABLED}", ""),
+    ("ERROR", "c.p.atlasdb.keyvalue.dbkvs.impl.postgres.PostgresDdlTable", "Assertion with exception!", ""),
+    ("WARN", "kvs-slow-log-2", "Call to KVS.createTables at time 1795358673822, for 6 tables took 1220 ms.", ""),
+    ("INFO", "c.p.RetriableTransactions", "Swallowing possible transient exception", "java.sql.SQLException: ERROR: x"),
+    ("DEBUG", "c.p.Levels", "the level is now ERROR", ""),
+]
+STARTS = ("INFO", "com.zaxxer.hikari.HikariDataSource", "db-pool-atlas - Starting...", "")
+IS_UP = ("INFO", "c.p.TransactionManagers", "Successfully created, and now returning a transaction manager", "")
+STOPS = ("INFO", "org.eclipse.jetty.server.AbstractConnector", "Stopped application@5{HTTP/1.1}", "")
+FAILS = ("ERROR", "io.dropwizard.cli.ServerCommand", "Unable to start server", "java.net.ConnectException: no TimeLock")
+LAYOUTS = ("dropwizard", "logback", "level first", "dropwizard json", "palantir", "wrapped")
+HOUR = 3600
+
+
+def written(layout: str, entry: tuple, at: float, zone: int = 0) -> str:
+    level, logger, message, thrown = entry
+    day, clock = time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(at + zone * HOUR)).split()
+    ms, (kind, _colon, why) = f"{int(at % 1 * 1000):03}", thrown.partition(": ")
+    trace = f"{thrown}\n\tat a.B.c(B.java:1)\n" if thrown else ""
+    service = {
+        "type": "service.1", "level": level, "time": time.strftime(f"%Y-%m-%dT%H:%M:%S.{ms}Z", time.gmtime(at)),
+        "origin": logger, "message": message, "stacktrace": thrown and f"{kind}: {{throwable0_message}}",
+        "unsafeParams": {"throwable0_message": why, "who": "a-customer"},
+    }  # fmt: skip
+    dropwizard = {"timestamp": int(at * 1000), "level": level, "logger": logger, "message": message, "exception": trace}
+    return {
+        "dropwizard": f"{level:5} [{day} {clock},{ms}] {logger}: {message}\n" + (trace and f"! {thrown}\n! at a.b()\n"),
+        "logback": f"{clock}.{ms} [main] {level:5} {logger} - {message}\n{trace}",
+        "level first": f"{level:5} {clock}.{ms} [main] {logger} - {message}\n{trace}",
+        "dropwizard json": json.dumps(dropwizard) + "\n",
+        "palantir": json.dumps(service) + "\n",
+        "wrapped": json.dumps({"type": "wrapped.1", "payload": {"serviceLogV1": service}}) + "\n",
+    }[layout]
+
+
+@pytest.mark.parametrize("layout", LAYOUTS)
+@given(st.lists(st.sampled_from(ORDINARY)), st.lists(st.sampled_from([*ORDINARY, STOPS])), st.booleans())
+def test_only_an_error_that_the_service_has_not_got_over_is_a_cause(layout, before, after, runs):
+    def cause(*entries: tuple) -> str:
+        text = "".join(written(layout, one, 1.8e9) for one in entries)
+        assert "a-customer" not in excerpt(text, set())
+        return telling_line([text], set(), runs)
+
+    assert cause(*before, *after) == cause(*before, FAILS, IS_UP, *after) == cause(FAILS, STARTS, *after) == ""
+    assert cause(*before, FAILS, *after).removeprefix("! ") == "java.net.ConnectException: no TimeLock"
+
+
+@pytest.mark.parametrize("layout", LAYOUTS)
+@pytest.mark.parametrize(
+    ("printed", "is_cause"),
+    [
+        ('Exception in thread "main" java.lang.IllegalStateException: no store', True),
+        ("java.lang.OutOfMemoryError: Java heap space", True),
+        ("start.sh: line 3: 17 Killed", True),
+        ("Stopped orders.service - Orders.", False),
+        ("orders.service: Consumed 1.2s CPU time.", False),
+        ("orders has stopped", False),
+    ],
+)
+def test_what_is_printed_past_the_log_is_a_cause_unless_it_tells_of_a_stop(layout, printed, is_cause):
+    assert telling_line([written(layout, ORDINARY[0], 1.8e9) + printed], set(), False) == (printed if is_cause else "")
+
+
+def read(host, layout: str, zone: int, entries: dict, age: int | None) -> dict:
+    """node_info with a log of ``entries`` by their age, and a process of that ``age``."""
+    now, log, processes = time.time(), host.folder / "orders.log", host.node().processes
+    log.write_text("".join(written(layout, one, now - ago, zone) for ago, one in entries.items()))
+    os.utime(log, (now - min(entries),) * 2)
+    if age is not None:
+        host.start(OWN, "java", str(host.config), start=processes.ticks_at(now - age))
+    return info.look(host.node(start_timeout=300), [], [], None, str(log))
+
+
+EVERYWHERE = pytest.mark.parametrize(("layout", "zone"), list(zip(LAYOUTS, (-8, 9, -5, 0, 0, 0), strict=True)))
+
+
+@EVERYWHERE
+@pytest.mark.parametrize(
+    ("entries", "age", "is_cause"),
+    [
+        ({30: FAILS, 9: ORDINARY[0]}, 40, True),
+        ({30: FAILS, 9: ORDINARY[0]}, 20, False),
+        ({30: FAILS, 9: ORDINARY[0]}, None, True),
+        ({900: FAILS, 9: ORDINARY[0]}, None, False),
+    ],
+    ids=["hangs", "of the process before", "died of it", "lived on for long"],
+)
+def test_the_time_of_an_error_counts_in_any_zone(host, layout, zone, entries, age, is_cause):
+    line = read(host, layout, zone, entries, age)["cause"]["line"]
+    assert line.endswith("no TimeLock" if is_cause else "; no cause in the log")
+
+
+@EVERYWHERE
+@pytest.mark.parametrize(
+    ("entries", "restarts"),
+    [({50: IS_UP, 30: IS_UP, 5: IS_UP}, 2), ({50: IS_UP, 30: STOPS, 5: IS_UP}, None), ({6: IS_UP, 5: IS_UP}, None)],
+    ids=["crashed", "stopped", "two transaction managers"],
+)
+def test_starts_without_a_stop_count_as_restarts(host, layout, zone, entries, restarts):
+    assert read(host, layout, zone, entries, 10)["restarts"] == restarts
+
+
+def test_a_wrapper_that_is_older_than_a_start_may_take_has_restarted_its_service(host):
+    ticks_at = host.node().processes.ticks_at
+    host.names(WRAPPER)
+    host.start(WRAPPER, "sh", start=ticks_at(time.time() - 60))
+    host.start(OWN, has=(LISTENING,), parent=WRAPPER, start=ticks_at(time.time() - 2))
+    assert [info.look(host.node(start_timeout=seconds), [], [])["restarts"] for seconds in (30, 300)] == [1, None]
