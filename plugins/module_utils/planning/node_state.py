@@ -16,7 +16,7 @@ SERVING, NOT_SERVING, DOWN, UNKNOWN = "serving", "not serving", "down", "unknown
 IN_PART = "serving in part"
 """The state of a workload of which some pods serve, and others do not."""
 
-_CLOCK_SECONDS = 1.0
+CLOCK_SECONDS = 1.0
 """The age of a process is not known more exactly."""
 
 _NAMES = 6
@@ -40,6 +40,8 @@ class NodeState(NamedTuple):
     start_timeout: float | None = None
     restarts: int = 0
     """How often something has restarted it by itself."""
+    restarted_ago: float | None = None
+    """The seconds since the last of these. Under a wrapper, ``up_for`` is the wrapper's age."""
     coming: bool = False
     """Whether its manager is about to start it by itself."""
     suspended: bool = False
@@ -54,7 +56,7 @@ class NodeState(NamedTuple):
             return cls()
         marked, intact = node.mode == HELD, bool(node.probe.get("hold_intact"))
         cause = node.probe.get("cause") or {}
-        ready = node.workload.get("ready")
+        ready, restarted_at = node.workload.get("ready"), node.probe.get("restarted_at")
         unwell = IN_PART if ready else NOT_SERVING
         return cls(
             state=DOWN if not node.running else unwell if node.is_down else SERVING,
@@ -67,11 +69,17 @@ class NodeState(NamedTuple):
             evidence=cause.get("evidence"),
             start_timeout=node.probe.get("start_timeout"),
             restarts=node.probe.get("restarts") or 0,
+            restarted_ago=restarted_at and max(0.0, node.probe["clock"] - restarted_at),
             coming=bool(node.probe.get("coming")),
             suspended=bool(node.process.suspended),
             answers=bool((node.probe.get("health") or {}).get("status")),
             pods=None if ready is None else [ready, node.replicas],
         )
+
+    @property
+    def age(self) -> float | None:
+        """The seconds since its last start, whoever has started it."""
+        return self.up_for if self.restarted_ago is None else self.restarted_ago
 
     @property
     def serves(self) -> bool:
@@ -94,7 +102,7 @@ class NodeState(NamedTuple):
 
     def has_restarted(self, seconds: float) -> bool:
         """Whether its process is younger than the ``seconds`` for which it should have served."""
-        return self.up_for is not None and self.up_for < seconds - _CLOCK_SECONDS
+        return self.up_for is not None and self.up_for < seconds - CLOCK_SECONDS
 
 
 def states_of(plan: ServicePlan) -> dict[str, NodeState]:
@@ -102,11 +110,10 @@ def states_of(plan: ServicePlan) -> dict[str, NodeState]:
     return {node: NodeState(**plan.node_states.get(node, {})) for node in plan.nodes}
 
 
-def describe_nodes(states: Mapping[str, NodeState]) -> str:
-    """The nodes, grouped by their state: ``orders-1: down; orders-2, orders-3: serving``."""
-    return "; ".join(
-        f"{nodes}: {text}" for text, nodes in group_by_text({node: one.description for node, one in states.items()})
-    )
+def describe_nodes(states: Mapping[str, NodeState], instead: Mapping[str, str] | None = None) -> str:
+    """The nodes, grouped by their state or by the words to say ``instead``: ``orders-1: down; orders-2: serving``."""
+    texts = {**{node: one.description for node, one in states.items()}, **(instead or {})}
+    return "; ".join(f"{nodes}: {text}" for text, nodes in group_by_text(texts))
 
 
 def group_by_text(texts: Mapping[str, str]) -> list[tuple[str, str]]:

@@ -9,12 +9,14 @@ from __future__ import annotations
 
 import json
 import re
+import time
 from types import SimpleNamespace
 
 import pytest
 
 from lab import by_hand
 from lab.service import Service
+from support import failed_starts
 from support.fleet import STORES, Fleet, fleet, lab
 
 __all__ = ["lab"]
@@ -190,3 +192,26 @@ def test_a_node_that_nobody_restarted_when_its_service_was_migrated_by_hand_is_a
     assert any(said in reason for reason in story.migrate.said("Show what would be done")), story.migrate.tail
     assert story.restarted.ok, story.restarted.tail
     assert _rows(story.restarted)[service.name]["STATE"] == "migrated"
+
+
+@pytest.mark.long("faults")
+def test_status_tells_starting_hung_restarted_and_dead_nodes_apart(lab, tmp_path):
+    with fleet(lab, tmp_path, 1, 1, 1, 1, rate=1) as services:
+        starting, hung, restarted, dead = services.nodes
+        for node in (starting, hung):
+            node.stop()
+            failed_starts.hang(node, tmp_path / node.name, text="")
+            node.start()
+        dead.kill()
+        for _crash in range(2):
+            restarted.kill()
+            restarted.start()
+            restarted.wait_healthy()
+        services.set_for(hung, atlasdb_start_timeout=1)
+        time.sleep(2)
+        run = services.play("status.yml", "-e", f"timelock_status_file={tmp_path / 'status.json'}")
+        told = json.loads((tmp_path / "status.json").read_text())["services"]
+        found = [told[node.service.name]["status"]["conditions"].get(node.name) for node in services.nodes]
+        assert found == ["starting", "hung", "restarting", "dead"], run.tail
+        lines = [line for line in run.said() if line.startswith(starting.service.name)]
+        assert lines[0].endswith("  wait") and "starting since " in lines[1] and "type" not in " ".join(lines)

@@ -11,13 +11,23 @@ from datetime import datetime, timezone
 from typing import NamedTuple
 
 from ...run import journal
-from ..node_state import DOWN, IN_PART, NOT_SERVING, SERVING, UNKNOWN, NodeState, group_by_text, states_of
+from ..node_state import (
+    CLOCK_SECONDS,
+    DOWN,
+    IN_PART,
+    NOT_SERVING,
+    SERVING,
+    UNKNOWN,
+    NodeState,
+    describe_nodes,
+    group_by_text,
+    states_of,
+)
 from ..service_plan import ServicePlan
 from .expected import format_duration
 
-STARTING, RESTARTING, HUNG, UNHEALTHY, DEAD = "starting", "restarting", "hung", "unhealthy", "dead"
-
-_CLOCK_SECONDS = 1.0
+STARTING, RESTARTED, RESTARTING = "starting", "restarted", "restarting"
+HUNG, UNHEALTHY, DEAD = "hung", "unhealthy", "dead"
 
 
 class Condition(NamedTuple):
@@ -45,12 +55,9 @@ def is_only_starting(service: ServicePlan) -> bool:
 
 def describe_service(service: ServicePlan) -> str:
     """The nodes, grouped by their state as in ``describe_nodes``. Of one that starts it says since when."""
-    states, conditions = states_of(service), conditions_of(service)
-    texts = {node: one.description for node, one in states.items()}
-    for node in (node for node, one in conditions.items() if one.name == STARTING):
-        starting = f"starting since {_since(states[node])}"
-        texts[node] = f"{texts[node]}, and {starting}" if states[node].state == IN_PART else starting
-    return "; ".join(f"{nodes}: {text}" for text, nodes in group_by_text(texts))
+    states = states_of(service)
+    starting = [node for node, one in conditions_of(service).items() if one.name == STARTING]
+    return describe_nodes(states, {node: _starting(states[node]) for node in starting})
 
 
 def condition_lines(conditions: Mapping[str, Condition]) -> list[str]:
@@ -69,16 +76,16 @@ def _condition(node: NodeState, was_waited_for: bool, lacks_nothing: bool) -> Co
         return Condition(DEAD)
     if node.suspended:
         return Condition(HUNG, "is hung: its process is suspended")
-    if node.up_for is None or node.start_timeout is None:
+    if node.age is None or node.start_timeout is None:
         return None
-    age, timeout = format_duration(node.up_for), format_duration(node.start_timeout)
-    is_young = node.up_for <= node.start_timeout and not was_waited_for
-    # One crash may have passed, so a node that starts after it gets its time.
-    if is_young and node.restarts > (0 if node.state == SERVING else 1):
-        loop = "is in a crash loop" if node.restarts > 1 else "may be in a crash loop"
-        return Condition(RESTARTING, f"{loop}: its process is young ({age}), and it {restarted}")
+    age, timeout = format_duration(node.age), format_duration(node.start_timeout)
+    is_young = node.age <= node.start_timeout and not was_waited_for
+    if is_young and node.restarts > 1:
+        return Condition(RESTARTING, f"is in a crash loop: its process is young ({age}), and it {restarted}")
+    # One restart may have been by hand, so a node that starts after it gets its time.
     if node.state == SERVING:
-        return None
+        once = Condition(RESTARTED, f"serves, but its process is young ({age}), and it {restarted}")
+        return once if is_young and node.restarts else None
     if is_young and lacks_nothing:
         return Condition(STARTING, f"may take {timeout} to start (atlasdb_start_timeout), and has had {age}")
     if node.state == NOT_SERVING and not (node.answers or node.pods or is_young):
@@ -93,17 +100,18 @@ def _lacks_nothing(service: ServicePlan, node: NodeState) -> bool:
 
 def _was_waited_for(service: ServicePlan, name: str, node: NodeState) -> bool:
     """Whether the last run has seen this very process serve, or has given up on it. Its start is over then."""
-    if node.read_at is None or node.up_for is None:
+    if node.read_at is None or node.age is None:
         return False
     return any(
-        node.read_at - node.up_for <= datetime.fromisoformat(one["time"]).timestamp() + _CLOCK_SECONDS
+        node.read_at - node.age <= datetime.fromisoformat(one["time"]).timestamp() + CLOCK_SECONDS
         for one in (service.record or {}).get("journal") or ()
         if (one["node"], one["effect"]) == (name, journal.EFFECTS["node_online"])
         and one["came"] not in (journal.BEGUN, journal.UNKNOWN)
     )
 
 
-def _since(node: NodeState) -> str:
-    if node.read_at is None or node.up_for is None:
-        return "a moment ago"
-    return f"{datetime.fromtimestamp(node.read_at - node.up_for, timezone.utc):%H:%M:%S} UTC"
+def _starting(node: NodeState) -> str:
+    said = f"{node.description}, and starting" if node.state == IN_PART else "starting"
+    if node.read_at is None or node.age is None:
+        return said
+    return f"{said} since {datetime.fromtimestamp(node.read_at - node.age, timezone.utc):%H:%M:%S} UTC"

@@ -50,7 +50,14 @@ def test_a_node_is_starting_within_its_timeout_and_nothing_is_to_be_typed_for_it
     [
         ("timelock", {}, None, "nothing", ""),
         ("timelock", {"restarts": 7}, "restarting", "see the log", "young (5 s), and it has been restarted 7 times"),
-        ("timelock", {"restarts": 1}, "restarting", "see the log", "may be in a crash loop"),
+        ("timelock", {"restarts": 1}, "restarted", "nothing", "young (5 s), and it has been restarted once"),
+        (
+            "timelock",
+            {"restarts": 2, "age": 9000, "restarted_at": fleets.CLOCK - 3},
+            "restarting",
+            "see the log",
+            "(3 s)",
+        ),
         ("timelock", {"restarts": 7, "age": 9000}, None, "nothing", ""),
         ("timelock sick", {"restarts": 1}, "starting", "wait", "starting since 11:59:55 UTC"),
         ("timelock sick", {"restarts": 2}, "restarting", START, "is in a crash loop"),
