@@ -31,6 +31,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra 
     thrift as cassandra_thrift,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import encode
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import INVALIDATE, Trial
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import Punch, key_of
 from cassandra import (
@@ -505,6 +506,15 @@ def test_a_table_that_the_login_may_not_read_is_not_taken_for_empty(service, ope
     service.cql("GRANT SELECT ON TABLE TO narrow")
     narrow = opened({**service.kvs, "user": "narrow", "password": "secret"})
     assert narrow.filled_table() == f"{service.keyspace}._punch"
+
+
+def test_a_trial_finds_that_the_login_may_not_write(service, opened):
+    service.put(TS, VX)
+    service.cql("CREATE ROLE IF NOT EXISTS narrow WITH LOGIN = true AND PASSWORD = 'secret'")
+    service.cql("GRANT SELECT ON TABLE TO narrow")
+    narrow = opened({**service.kvs, "user": "narrow", "password": "secret"})
+    obstacle = narrow.try_changes(Trial((INVALIDATE,), W))
+    assert obstacle.refusal.code == "kvs-denied" and "MODIFY" in obstacle.refusal.found
 
 
 def test_the_newest_timestamp_by_wall_clock_bears_witness(service, opened, punch):

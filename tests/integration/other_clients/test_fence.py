@@ -17,6 +17,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.fleet_
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.kvs_login import kvs_login
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import NODE_KINDS, stamp_now
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import SHUT_OUT, Trial
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import store as postgres
 
 from support.stores import opened, refused
@@ -184,6 +185,14 @@ def test_who_replicates_by_the_old_login_is_seen_since_the_fence_shuts_that_out_
             psycopg.connect(**standby)
     finally:
         locked.run_as_superuser("ALTER ROLE orders NOREPLICATION")
+
+
+def test_a_trial_shuts_nobody_out_and_finds_that_it_could_not(fenced, opened):
+    store, trial = opened(fenced.dba), Trial((SHUT_OUT,), 0, "orders")
+    assert store.try_changes(trial) is None and may_log_in(fenced)
+    fenced.run_as_superuser("ALTER ROLE dba NOCREATEROLE")
+    refusal = store.try_changes(trial).refusal
+    assert refusal.code == "kvs-denied" and "NOLOGIN" in refusal.found
 
 
 def test_a_session_that_does_not_end_is_named(locked, monkeypatch):

@@ -15,6 +15,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.sessions import sessions_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import INVALIDATE, OPEN, RESTORE, Trial
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import store as postgres
 
 from support.stores import opened, refused, withheld
@@ -43,6 +44,8 @@ def planned(store) -> dict:
 
 def there_and_back(store, before: dict) -> None:
     guard = Guard("one", store.take_lock({"run_id": "one"}, "orders", None).epoch)
+    assert store.hindrances() == []
+    assert store.try_changes(Trial((INVALIDATE, RESTORE, OPEN), before["bound"] + 5)) is None
     assert store.invalidate(before["bound"], guard).after.backup == before["bound"]
     store.await_standbys()
     assert store.restore(before["bound"] + 5, guard, guarded=True).after.guarded

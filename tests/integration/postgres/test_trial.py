@@ -128,6 +128,12 @@ def test_only_an_error_that_may_pass_by_itself_counts_as_a_store_that_is_away(da
     assert refusal.code == code and "its own words" in refusal.found
 
 
+def test_a_transaction_timeout_does_not_end_a_change_that_takes_longer(database, opened):
+    slow = event_trigger(body="PERFORM pg_sleep(2)")
+    database.run_as_superuser(*slow, "ALTER ROLE orders SET transaction_timeout = '1500ms'")
+    assert opened(database.kvs).invalidate(V, None).changed
+
+
 def test_the_plan_names_the_triggers_that_are_enabled(database, opened):
     store = opened(database.kvs)
     assert store.hindrances() == []
