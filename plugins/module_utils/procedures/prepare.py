@@ -86,7 +86,7 @@ def _try_the_store(caller: Coordinator, known: Known) -> None:
         # The nodes serve before the store is opened, so that must not keep a service down.
         is_urgent = plan.down or plan.resuming or plan.highest_issued is not None
         needed = [RESTORE, LET_IN] if is_urgent else changes
-    elif plan.rehearsal:
+    elif plan.rehearsal is not None:
         needed = []
     elif plan.migration == AUTOMATED and kvs.get("service_user") not in (None, kvs.get("user")):
         needed = [SHUT_OUT]  # the client invalidates, with another login than is tried
