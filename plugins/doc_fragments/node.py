@@ -74,10 +74,20 @@ options:
         default: []
       health_url:
         description:
-          - An optional URL that returns 200 when the service is healthy. The node itself sends the request, and does
-            not verify the certificate.
+          - An optional URL that returns 200 when the service is healthy. The node itself sends the request, and follows
+            a redirect on the same host.
         type: str
         default: ""
+      health_ca_path:
+        description: A PEM file on the node, against which the URL's certificate is verified. Without it, it is not.
+        type: path
+        version_added: 0.5.0
+      health_secrets_b64:
+        description:
+          - A JSON object in Base64, with a C(login) (C(username) and C(password)) and C(headers) for the URL.
+          - It is one text, because Ansible would blank out a password wherever its letters occur in the result.
+        type: str
+        version_added: 0.5.0
       stop_timeout:
         description:
           - Seconds to wait until the service has ended. After half of this time, its processes get a SIGTERM.

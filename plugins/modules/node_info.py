@@ -295,7 +295,7 @@ stops_along:
   type: list
   elements: str
 health:
-  description: Answer of O(service.health_url) as C(ok) and C(detail); null without one.
+  description: Answer of O(service.health_url) as C(ok), C(detail) and, if it has answered, C(status). Null without one.
   returned: success
   type: dict
 atlasdb_version:

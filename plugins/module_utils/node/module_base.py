@@ -50,6 +50,8 @@ def node_arguments() -> dict:
                 "manager_command": {"type": "str"},
                 "ports": {"type": "list", "elements": "int", "default": []},
                 "health_url": {"type": "str", "default": ""},
+                "health_ca_path": {"type": "path"},
+                "health_secrets_b64": {"type": "str", "no_log": True},
                 "stop_timeout": {"type": "int", "default": 120},
                 "start_timeout": {"type": "int", "default": 300},
                 "stop_kill": {"type": "bool", "default": False},
@@ -113,6 +115,8 @@ def run_operation(operation: Operation, **more_options: dict) -> None:
     """Check the module's arguments, do its work, and exit."""
     options = {**operation.argument_spec, **more_options}
     module = AnsibleModule(options, required_together=operation.required_together, supports_check_mode=True)
+    if {"@", "?"} & set(url := module.params["service"]["health_url"] or ""):  # its login or query may be secret
+        module.no_log_values.add(url)
     run_module(module, partial(operation.work, module))
 
 

@@ -6,8 +6,10 @@
 
 from __future__ import annotations
 
+import base64
+import json
 import shlex
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from ..refusal import Refusal
 
@@ -18,6 +20,7 @@ class Service:
 
     ``written``: the two commands with their quotes, by the name of the option. ``manager_user``: whose manager has the
     service; empty for the login's. ``manager_command``: what stands for the manager's program; empty for the usual one.
+    ``health_login``: ``USERNAME:PASSWORD``, or empty.
     """
 
     name: str
@@ -34,6 +37,9 @@ class Service:
     written: dict[str, str]
     manager_user: str
     manager_command: list[str]
+    health_ca_path: str = ""
+    health_headers: dict[str, str] = field(default_factory=dict, repr=False)
+    health_login: str = field(default="", repr=False)
 
     @classmethod
     def from_options(cls, name: str, options: dict) -> Service:
@@ -46,6 +52,7 @@ class Service:
                 found = f"The service's {option} {options[option]!r} holds a character NUL."
                 variable = "atlasdb_service_unit" if option == "unit" else f"atlasdb_{option}"
                 raise Refusal("probe-blind", found, f"Correct {variable}.")
+        headers, login = _health_secrets(options.get("health_secrets_b64") or "")
         return cls(
             name=name,
             manager=options["manager"],
@@ -61,7 +68,22 @@ class Service:
             written={option: options[option] or "" for option in ("start_command", "stop_command")},
             manager_user=options.get("manager_user") or "",
             manager_command=_split("manager_command", options),
+            health_ca_path=options.get("health_ca_path") or "",
+            health_headers=headers,
+            health_login=login,
         )
+
+
+def _health_secrets(encoded: str) -> tuple[dict[str, str], str]:
+    """The headers and the login. A value from a vault or a file often ends with a newline."""
+    try:
+        found = json.loads(base64.b64decode(encoded) or "{}")
+        headers = {name: str(value).strip() for name, value in (found.get("headers") or {}).items()}
+        login = found.get("login")
+        return headers, f"{login['username']}:{login['password']}".rstrip("\r\n") if login else ""
+    except (ValueError, LookupError, TypeError, AttributeError):
+        do = "Let atlasdb_health_login have a username and a password, and atlasdb_health_headers be a dictionary."
+        raise Refusal("inventory-vars-invalid", "The login for the health URL cannot be read.", do) from None
 
 
 def _split(option: str, options: dict) -> list[str]:

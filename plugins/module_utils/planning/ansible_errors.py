@@ -33,6 +33,13 @@ _REQUIRETTY = (
     " login, or set timelock_pipelining to false."
 )
 
+_BECOME_TIMED_OUT = re.compile(r"(?:Timeout \((\d+)s\)|Timed out) waiting for (?:privilege escalation|become)")
+"""Ansible calls such a host unreachable."""
+_SLOW_BECOME = (
+    "See on that host why sudo is slow or asks something else: time sudo -k true. If it is only slow, raise"
+    " ansible_ssh_timeout (ansible_local_become_success_timeout for a local host)."
+)
+
 _ALIVE = (
     (r"temporary directory", "Make room on that host, or set ansible_remote_tmp to a folder that the login may write."),
     (r"host key|host identification", "Check the host's key, and correct its line in known_hosts."),
@@ -55,8 +62,17 @@ def unread_host(name: str, result: Mapping) -> Refusal:
     if result.get("code"):
         return Refusal(result["code"], f"{name}: {result['found']}", result["do"])
     said = result.get("msg", "no reason given").rstrip(".")
+    if silence := become_silence(result):
+        return Refusal("node-unreachable", f"{name}: {silence}.", advice_for(result))
     what = "cannot be reached" if result.get("unreachable") else "could not be looked at"
     return Refusal("node-unreachable", f"{name} {what}: {said}.", advice_for(result))
+
+
+def become_silence(result: Mapping) -> str | None:
+    """The words for a task's ``result`` if become has run into its time-out."""
+    found = _BECOME_TIMED_OUT.search(str(result.get("msg", "")))
+    within = f"within {found[1]} s" if found and found[1] else "in time"
+    return f"become has failed: it gave no prompt and no answer {within}" if found else None
 
 
 def advice_for(result: Mapping, then: str = "") -> str:
@@ -64,6 +80,8 @@ def advice_for(result: Mapping, then: str = "") -> str:
     said = str(result.get("msg", ""))
     if _NO_TERMINAL.search(f"{said} {result.get('module_stderr')} {result.get('module_stdout')}"):
         return f"{_REQUIRETTY} {then}".rstrip()
+    if become_silence(result):
+        return f"{_SLOW_BECOME} {then}".rstrip()
     causes, otherwise = (_ALIVE, _REACH) if result.get("unreachable") else (_CAUSES, _MEND)
     known = (do for cause, do in causes if re.search(cause, said, re.IGNORECASE))
     return f"{next(known, otherwise)} {then}".rstrip()

@@ -25,6 +25,9 @@ atlasdb_kubernetes_container: ""
 atlasdb_kubernetes_paused: []
 atlasdb_service_ports: []
 atlasdb_health_url: ""
+atlasdb_health_login: {}
+atlasdb_health_headers: {}
+atlasdb_health_ca_path: ""
 atlasdb_log_path: ""
 atlasdb_stop_timeout: 120
 atlasdb_stop_kill: false

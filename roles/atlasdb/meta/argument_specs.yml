@@ -196,8 +196,32 @@ argument_specs:
         type: str
         default: ""
         description:
-          - An optional URL that returns 200 when the service is healthy. The node itself sends the request, and does
-            not verify the certificate.
+          - An optional URL that returns 200 when the service is healthy. The node itself sends the request, and follows
+            a redirect on the same host.
+      atlasdb_health_login:
+        type: dict
+        default: {}
+        version_added: 0.5.0
+        description: The login for O(atlasdb_health_url), sent by basic authentication. Keep the password in a vault.
+        options:
+          username:
+            type: str
+            description: The login.
+          password:
+            type: str
+            description: Its password.
+      atlasdb_health_headers:
+        type: dict
+        default: {}
+        version_added: 0.5.0
+        description: Headers for O(atlasdb_health_url), such as a token from a vault. All are treated as secrets.
+      atlasdb_health_ca_path:
+        type: str
+        default: ""
+        version_added: 0.5.0
+        description:
+          - A PEM file on the node, with the authority of the certificate of O(atlasdb_health_url). Without it the
+            certificate is not verified. The name in it is compared too, unless the URL is one of loopback.
       atlasdb_log_path:
         type: str
         default: ""

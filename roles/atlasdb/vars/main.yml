@@ -14,6 +14,9 @@ atlasdb_service: >-
     'manager_command': atlasdb_manager_command,
     'ports': atlasdb_service_ports,
     'health_url': atlasdb_health_url,
+    'health_ca_path': atlasdb_health_ca_path,
+    'health_secrets_b64': {'login': atlasdb_health_login, 'headers': atlasdb_health_headers} | to_json | b64encode
+      if atlasdb_health_login or atlasdb_health_headers else none,
     'stop_timeout': atlasdb_stop_timeout,
     'stop_kill': atlasdb_stop_kill,
     'start_timeout': atlasdb_start_timeout,

@@ -18,7 +18,7 @@ import yaml
 
 from bench import ssh
 from lab import playbooks
-from support.fleet import PATIENCE_SECONDS, fleet, lab
+from support.fleet import PATIENCE_SECONDS, Run, fleet, lab
 
 __all__ = ["lab"]
 
@@ -45,6 +45,20 @@ esac
 echo 'Connection reset by peer' >&2
 exit 255
 """
+SUDO = r"""#!/bin/sh
+# ssh to a host whose sudo {does}
+for COMMAND; do :; done
+case "$COMMAND" in *sudo*) ;; *) exec /bin/sh -c "$COMMAND" ;; esac
+echo "$@" >> '{{folder}}/calls'
+{script}
+"""
+REFUSES = SUDO.format(
+    does="refuses the password",
+    script="""echo "$COMMAND" | grep -o '.sudo via ansible[^"]*password:' | tr -d '\\n'; read -r _
+echo Sorry, try again.; read -r _""",
+)
+SILENT = SUDO.format(does="gives no prompt", script="read -r _")
+DENIES = AWAY.replace("exit", "echo 'ops@node: Permission denied (password).' >&2\nexit")
 LOOK = {"path": "/install.yml", "service_name": "orders", "service": {"manager": "sls", "unit": "/orders"}}
 
 
@@ -101,6 +115,32 @@ def test_no_retries_in_the_environment_or_in_ansible_cfg_are_obeyed(tmp_path, va
     setting = {variable: str(tmp_path / "ansible.cfg") if variable == "ANSIBLE_CONFIG" else "0"}
     calls = _calls(tmp_path, {"node.invalid": {}}, [{"atlasdb.timelock.node_offline": LOOK}], **setting)
     assert _attempts(calls) == {"node": 1}
+
+
+@pytest.mark.parametrize(
+    ("ssh_does", "password", "said"),
+    [
+        (REFUSES, "ansible_become_password", ("Incorrect sudo password", "--ask-become-pass")),
+        (SILENT, "ansible_become_password", ("become has failed", "within 3 s", "ansible_ssh_timeout")),
+        (DENIES, "ansible_password", ("Permission denied", "its key or password")),
+    ],
+    ids=["sudo refuses", "sudo is silent", "sshd refuses"],
+)
+def test_a_password_that_may_be_wrong_is_sent_once_in_a_run_whatever_the_retries(tmp_path, ssh_does, password, said):
+    """The hook makes it two tasks that call the node."""
+    (tmp_path / "hook.yml").write_text("[]")
+    node = {
+        **_behind(ssh_does, tmp_path), password: "wrong", "ansible_become": True, "ansible_ssh_retries": 3,
+        "ansible_ssh_timeout": 1 if ssh_does is SILENT else PATIENCE_SECONDS, "ansible_python_interpreter": "python3",
+        "atlasdb_service_name": "orders", "atlasdb_config_path": "/install.yml",
+        "atlasdb_before_stop_tasks": str(tmp_path / "hook.yml"),
+    }  # fmt: skip
+    everything = {"timelock_server_urls": ["http://127.0.0.1:1"], "timelock_report_dir": str(tmp_path)}
+    groups = {"atlasdb_services": {"children": {"orders": {"hosts": {"node.invalid": node}}}}}
+    (tmp_path / "hosts.yml").write_text(yaml.safe_dump({"all": {"children": groups, "vars": everything}}))
+    run = Run(tmp_path / "run", playbooks.command(tmp_path / "hosts.yml", "migrate.yml"), (), {}).wait()
+    assert _attempts((tmp_path / "calls").read_text().splitlines()) == {"node": 1}, run.tail
+    assert any(all(words in reason for words in said) for reason in run.reasons), run.reasons
 
 
 class _FallsSilent(socketserver.BaseRequestHandler):

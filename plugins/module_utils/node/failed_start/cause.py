@@ -117,14 +117,16 @@ class Cause:
         return next((f"the disk of {one} is full" for one in dict.fromkeys(folders) if plain_file.why_full(one)), "")
 
     def _secrets(self) -> set[str]:
-        """Those of the configuration in all its versions, of the start command, and of the environment."""
+        """Those of the configuration in all its versions, of the start command, the environment and the health URL."""
         texts = list(self._node.manager.start)
         texts.append(" ".join(texts))
         for beside in filter(None, (self._node.install, self._node.runtime)):
             for path in (beside.path, *glob.glob(glob.escape(beside.kept("")) + "*")):
                 with contextlib.suppress(Refusal):  # then the service has not read it either
                     texts.append((disk.read(path) or b"").decode("utf-8", "replace"))
-        return set().union(*map(masking.secrets_in, texts), *map(masking.secrets_in_environment, self._environments))
+        sent = {value.rpartition(" ")[2] for value in self._node.service.health_headers.values()}
+        sent.add(self._node.service.health_login.partition(":")[2])
+        return sent.union(*map(masking.secrets_in, texts), *map(masking.secrets_in_environment, self._environments))
 
 
 def shorten(text: str, end: str = "") -> str:

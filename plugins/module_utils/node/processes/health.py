@@ -6,66 +6,149 @@
 
 from __future__ import annotations
 
+import base64
 import http.client
+import math
+import re
 import ssl
-from urllib.parse import SplitResult, urlsplit, urlunsplit
+import time
+from typing import Any, NamedTuple
+from urllib.parse import SplitResult, unquote, urljoin, urlsplit, urlunsplit
 
+LOOPBACK = ("localhost", "127.0.0.1", "::1")
 _TIMEOUT_SECONDS = 5
-_NO_URL = "atlasdb_health_url is no URL"
+_NO_URL = "atlasdb_health_url is no URL, or a header is not valid"
+_MOVED = (301, 302, 303, 307, 308)
+_MOST_REDIRECTS = 5
+_LOGIN_PAGE = re.compile(r"log-?[io]n|sign[-_]?in|\b(sso|saml2?|o?auth2?|authorize)\b", re.IGNORECASE)
+_PAUSES = (30.0, math.inf)
+"""How long a login that was refused is not sent again. A third refusal would lock many an account."""
+_PARTIAL_CHAIN = 0x80000
+"""OpenSSL's flag by which an intermediate authority will do. Python names it from 3.10 on."""
 
 
-def health(url: str) -> dict | None:
-    """``{"ok", "detail"}`` of one GET, which is ok only with status 200; None without ``url``.
+class _Answer(NamedTuple):
+    status: int
+    location: str
+    body: bytes
 
-    Proxies and redirects are ignored: a login page is not the service. Certificates are not checked: nothing is sent,
-    and they seldom list the name that the node uses for itself. The detail omits the URL's login and query, which may
-    be secret.
+
+class Health:
+    """Asks the health URL. Certificates are checked only against ``ca_path``: they seldom list the node's own name.
+
+    Proxies are ignored. ``headers`` and ``login`` are secret, and go to the URL's host alone. A login in the URL itself
+    is sent if the service asks for one.
     """
-    if not url:
-        return None
-    try:
-        parts = urlsplit(url)
-        if not parts.hostname:
+
+    def __init__(self, url: str, ca_path: str = "", headers: dict[str, str] | None = None, login: str = ""):
+        self._url, self._ca_path = url, ca_path
+        self._headers = {**(headers or {}), **(_basic(login) if login else {})}
+        self._refusals = 0
+        self._refused: tuple[float, dict[str, Any]] = (0.0, {})
+
+    def ask(self) -> dict[str, Any]:
+        """``ok``, only with status 200; a ``detail`` without any login or query; the ``status``, if one was given."""
+        until, answer = self._refused
+        if time.monotonic() < until:
+            return answer
+        try:
+            parts = urlsplit(self._url)
+            if not parts.hostname:
+                return {"ok": False, "detail": _NO_URL}
+            headers = self._headers
+            status, said = self._follow(parts, headers)
+            if status == 401 and parts.username and not headers:
+                headers = _basic(unquote(parts.netloc.rpartition("@")[0]))
+                status, said = self._follow(parts, headers)
+        except (ValueError, http.client.InvalidURL):  # the error message would quote the invalid part
             return {"ok": False, "detail": _NO_URL}
-        ok, said = _ask(parts)
-    except (ValueError, http.client.InvalidURL):  # the error message would quote the invalid part
-        return {"ok": False, "detail": _NO_URL}
-    shown = urlunsplit((parts.scheme, parts.netloc.rpartition("@")[2], parts.path, "", ""))
-    return {"ok": ok, "detail": f"{shown}: {said}"}
+        if status in (401, 403):
+            said += ": it refuses the login" if headers else ": it may want a login"
+        answer = {"ok": status == 200, "detail": f"{_shown(parts)}: {said}", **({"status": status} if status else {})}
+        if status == 401 and headers:
+            self._refused = (time.monotonic() + _PAUSES[self._refusals], answer)
+            self._refusals += 1
+        return answer
+
+    def _follow(self, parts: SplitResult, headers: dict[str, str]) -> tuple[int | None, str]:
+        """The last status, None without one, and the words for it."""
+        way = ""
+        for _redirect in range(_MOST_REDIRECTS + 1):
+            try:
+                answer = _get(parts, headers, self._ca_path, 0)
+            except http.client.InvalidURL:
+                raise
+            except (OSError, http.client.HTTPException) as error:
+                return None, way + (str(error) or type(error).__name__)
+            said = f"status {answer.status}"
+            if answer.status not in _MOVED or not answer.location:
+                return answer.status, way + said
+            target = urlsplit(urljoin(parts.geturl(), answer.location))
+            way = f"{said} to {_shown(target)}"
+            if why_not := _why_not_followed(parts, target, bool(headers)):
+                return answer.status, f"{way}, which {why_not}"
+            parts, way = target, f"{way}, and there "
+        return answer.status, f"{said}, more than {_MOST_REDIRECTS} times"
+
+
+def _why_not_followed(source: SplitResult, target: SplitResult, has_secrets: bool) -> str:
+    if target.hostname != source.hostname or target.scheme not in ("http", "https"):
+        return "is another host"
+    if _LOGIN_PAGE.search(target.path) and not _LOGIN_PAGE.search(source.path):
+        return "is a login page"  # its 200 would say nothing about the service
+    is_weaker = (source.scheme, target.scheme) == ("https", "http")
+    return "would get the login without TLS" if has_secrets and is_weaker else ""
+
+
+def _basic(login: str) -> dict[str, str]:
+    return {"Authorization": f"Basic {base64.b64encode(login.encode()).decode()}"}
+
+
+def _shown(parts: SplitResult) -> str:
+    """Java puts a session's id after a semicolon."""
+    return urlunsplit((parts.scheme, parts.netloc.rpartition("@")[2], parts.path.partition(";")[0], "", ""))
 
 
 def leads(local_server: str) -> bool:
     """Whether the node with this ``localServer`` in its leader block says that it leads. No answer counts as no."""
     try:
         parts = urlsplit(f"{local_server.rstrip('/')}/leader/ping")
-        return bool(parts.hostname) and _get(parts, len(b"true")) == (200, b"true")
+        return bool(parts.hostname) and _get(parts, {}, "", len(b"true")) == (200, "", b"true")
     except (ValueError, OSError, http.client.HTTPException):
         return False
 
 
-def _ask(parts: SplitResult) -> tuple[bool, str]:
-    try:
-        status, _body = _get(parts, 0)
-    except http.client.InvalidURL:
-        raise
-    except (OSError, http.client.HTTPException) as error:
-        return False, str(error) or type(error).__name__
-    return status == 200, f"status {status}"
+def port_of(parts: SplitResult) -> int:
+    """Raises ValueError for a port that is none."""
+    return parts.port or (443 if parts.scheme == "https" else 80)
 
 
-def _get(parts: SplitResult, length: int) -> tuple[int, bytes]:
-    """The status, and the first ``length`` bytes of the body."""
+def _get(parts: SplitResult, headers: dict[str, str], ca_path: str, length: int) -> _Answer:
+    """The answer, with the first ``length`` bytes of its body."""
+    # Without a port, the client would take the end of an IPv6 address for one.
+    host, port = parts.hostname or "", port_of(parts)
+    connection = http.client.HTTPConnection(host, port, timeout=_TIMEOUT_SECONDS)
     if parts.scheme == "https":
-        # The host's CA certificates are not loaded: they are unused, and loading takes longer than all the rest.
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        context.check_hostname = False
-        context.verify_mode = ssl.CERT_NONE
-        connection = http.client.HTTPSConnection(parts.hostname, parts.port, timeout=_TIMEOUT_SECONDS, context=context)
-    else:
-        connection = http.client.HTTPConnection(parts.hostname, parts.port, timeout=_TIMEOUT_SECONDS)
+        connection = http.client.HTTPSConnection(host, port, timeout=_TIMEOUT_SECONDS, context=_context(host, ca_path))
     try:
-        connection.request("GET", (parts.path or "/") + (f"?{parts.query}" if parts.query else ""))
+        path = (parts.path or "/") + (f"?{parts.query}" if parts.query else "")
+        connection.request("GET", path, headers={name: value.encode() for name, value in headers.items()})
         response = connection.getresponse()
-        return response.status, response.read(length)
+        return _Answer(response.status, response.getheader("Location", ""), response.read(length))
     finally:
         connection.close()
+
+
+def _context(host: str, ca_path: str) -> ssl.SSLContext:
+    """The host's own authorities are not loaded, which would take longer than all the rest."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname = bool(ca_path) and host not in LOOPBACK
+    if not ca_path:
+        context.verify_mode = ssl.CERT_NONE
+        return context
+    context.verify_flags |= _PARTIAL_CHAIN
+    try:
+        context.load_verify_locations(ca_path)
+    except OSError as error:
+        raise OSError(f"the authority {ca_path} cannot be read: {error.strerror}") from error
+    return context

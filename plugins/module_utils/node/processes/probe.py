@@ -26,7 +26,6 @@ from .procfs import GRAIN_SECONDS, Process, Processes, descendants
 from .sockets import Socket, Sockets, Table
 from .translation import translations
 
-_LOOPBACK = ("localhost", "127.0.0.1", "::1")
 _NAME_THE_SERVICE = (
     "Let atlasdb_pid_file name a file with the host's number of the service's own process, and set"
     " atlasdb_service_ports. Remove a pid file that is left over. A container, or a program of supervisord, has an"
@@ -91,6 +90,7 @@ class Probe:
         at the last hold; empty if there was none.
         """
         self._before = before
+        self._health: Any = None
         self._paths = paths
         self._service = service
         self._manager = manager
@@ -305,22 +305,29 @@ class Probe:
         }
 
     def health(self, look: Look) -> dict | None:
-        """The answer of the health URL. A port that only the service's own network has is asked there."""
+        """The answer of the health URL; None without one. A port that only the service's network has is asked there."""
+        service = self._service
+        if not service.health_url:
+            return None
         # Python's HTTP client is slow to import, and a stop does not need it.
-        from .health import health
+        from .health import LOOPBACK, Health, port_of
 
-        url = self._service.health_url
-        if url and look.main is None and (lost := self.lost_ports(look)):
+        # A stranger's answer is not the service's, and it must get no login.
+        may_be_secret = service.health_headers or service.health_login or "@" in service.health_url
+        if (look.main is None or may_be_secret) and (lost := self.lost_ports(look)):
             return {"ok": False, "detail": f"another program has port {', '.join(map(str, lost))}"}
+        if self._health is None:
+            secrets = service.health_headers, service.health_login
+            self._health = Health(service.health_url, service.health_ca_path, *secrets)
         if look.main and self._processes.is_apart(look.main, "net"):
             with contextlib.suppress(OSError, ValueError):  # this login may not enter, or the URL is none
-                parts, inside = urlsplit(url), self._sockets.table_of(look.main, look.table).listening
-                port = parts.port or (443 if parts.scheme == "https" else 80)
+                parts, inside = urlsplit(service.health_url), self._sockets.table_of(look.main, look.table).listening
+                port = port_of(parts)
                 is_inner = port in {found.port for found in inside} - set(look.state.published or {})
-                if is_inner and parts.hostname in _LOOPBACK:
+                if is_inner and parts.hostname in LOOPBACK:
                     with namespaces.network_of(look.main):
-                        return health(url)
-        return health(url)
+                        return self._health.ask()
+        return self._health.ask()
 
     def objections(self, look: Look) -> list[dict]:
         """What speaks against a stop and a start: ``code``, ``found``, ``do``, and whether it ``is_grave``."""

@@ -4,31 +4,130 @@
 
 from __future__ import annotations
 
+import base64
+import contextlib
+import http.client
 import socket
 import threading
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from types import SimpleNamespace
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.health import health
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import health as module
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.health import Health
+from ansible_collections.atlasdb.timelock.tests.lab.timelock import certificates, tls
+
+LOGIN = "monitor:s3cret/ü"
+BASIC = f"Basic {base64.b64encode(LOGIN.encode()).decode()}"
 
 
-@pytest.mark.parametrize(
-    ("answer", "ok"), [("200 OK", True), ("204 No", False), ("302 Found", False), ("500 X", False)]
-)
-def test_only_200_is_well(answer, ok):
-    with socket.create_server(("127.0.0.1", 0)) as server:
+def health(url: str) -> dict:
+    return Health(url).ask()
 
-        def serve():
-            client = server.accept()[0]
-            with client:
-                client.recv(1000)
-                client.sendall(f"HTTP/1.1 {answer}\r\nLocation: /elsewhere\r\nContent-Length: 0\r\n\r\n".encode())
 
-        thread = threading.Thread(target=serve)
-        thread.start()
-        port = server.getsockname()[1]
-        found = health(f"http://127.0.0.1:{port}/health?deep=1")
-        thread.join()
-    assert found == {"ok": ok, "detail": f"http://127.0.0.1:{port}/health: status {answer.split()[0]}"}
+@pytest.fixture
+def serve():
+    """Starts a server whose paths have a status, or a redirect. /guarded wants BASIC. ``heard`` has the headers."""
+    with contextlib.ExitStack() as stack:
+
+        def start(paths: dict, address: str = "127.0.0.1", context=None) -> SimpleNamespace:
+            heard = []
+
+            class Handler(BaseHTTPRequestHandler):
+                def do_GET(self):
+                    heard.append(dict(self.headers))
+                    guarded = 200 if self.headers["Authorization"] == BASIC else 401
+                    answer = {"/guarded": guarded, **paths}[self.path.partition("?")[0]]
+                    self.send_response_only(answer if isinstance(answer, int) else 301)
+                    self.send_header("Location", str(answer))
+                    self.end_headers()
+
+            family = socket.AF_INET6 if ":" in address else socket.AF_INET
+            server = stack.enter_context(type("S", (HTTPServer,), {"address_family": family})((address, 0), Handler))
+            if context:
+                server.socket = context.wrap_socket(server.socket, server_side=True)
+            threading.Thread(target=server.serve_forever, args=(0.01,)).start()
+            stack.callback(server.shutdown)
+            host = f"[{address}]" if ":" in address else address
+            return SimpleNamespace(url=f"http{'s' * bool(context)}://{host}:{server.server_port}", heard=heard)
+
+        yield start
+
+
+@pytest.mark.parametrize("status", [200, 204, 304, 500])
+def test_only_200_is_well(serve, status):
+    url = f"{serve({'/health': status}).url}/health"
+    assert health(f"{url}?deep=1") == {"ok": status == 200, "detail": f"{url}: status {status}", "status": status}
+
+
+def test_a_redirect_on_the_same_host_is_followed_with_the_login(serve):
+    admin = serve({"/moved": "guarded?token=s3cret"})
+    found = Health(f"{serve({'/': f'{admin.url}/moved'}).url}/", login=LOGIN).ask()
+    assert found["ok"] and found["detail"].endswith(f"status 301 to {admin.url}/guarded, and there status 200")
+
+
+@pytest.mark.parametrize(("target", "said"), [("/login", "is a login page"), ("/", "more than 5 times")])
+def test_a_redirect_to_a_login_page_or_in_a_circle_is_not_well(serve, target, said):
+    found = health(serve({"/": target, "/login": 200}).url)
+    assert not found["ok"] and "status 301" in found["detail"] and said in found["detail"]
+
+
+def test_a_redirect_to_another_host_is_not_followed(serve):
+    other = serve({"/": 200}, "127.0.0.2")
+    found = Health(serve({"/": f"{other.url}/"}).url, headers={"X-Token": "s3cret"}).ask()
+    assert not found["ok"] and found["detail"].endswith(f"status 301 to {other.url}/, which is another host")
+    assert not other.heard
+
+
+def test_a_login_may_be_a_header_or_stand_in_the_url(serve):
+    url = f"{serve({}).url}/guarded"
+    assert health(url)["detail"] == f"{url}: status 401: it may want a login"
+    assert Health(url, headers={"Authorization": BASIC}).ask()["ok"]
+    assert health(url.replace("//", "//monitor:s3cret%2F%C3%BC@"))["detail"] == f"{url}: status 200"
+
+
+def test_a_login_that_is_refused_is_sent_only_once_more(serve, monkeypatch):
+    server, clock = serve({}), iter(range(0, 9000, 10))
+    monkeypatch.setattr(module, "time", SimpleNamespace(monotonic=lambda: next(clock)))
+    asking = Health(f"{server.url}/guarded", login="monitor:wrong")
+    assert all(asking.ask()["detail"].endswith("status 401: it refuses the login") for _poll in range(100))
+    assert len(server.heard) == 2
+
+
+def test_a_header_that_is_not_valid_is_not_told(serve):
+    found = Health(serve({"/": 200}).url, headers={"X-Token": "s3cret\nmore"}).ask()
+    assert not found["ok"] and "s3cret" not in found["detail"]
+
+
+def test_a_certificate_is_checked_if_its_authority_is_named_and_no_login_leaves_tls(serve, tmp_path):
+    for name in ("ours", "theirs"):
+        (tmp_path / name / "tls").mkdir(parents=True)
+        for file, content in certificates.make(("127.0.0.9",)).items():
+            (tmp_path / name / "tls" / file).write_bytes(content)
+    ours, theirs = (tls.authority_path(tmp_path / name) for name in ("ours", "theirs"))
+    plain, context = serve({}), tls.server_context(tmp_path / "ours")
+    server, misnamed = serve({"/": f"{plain.url}/guarded"}, context=context), serve({}, "127.0.0.2", context)
+
+    def detail(url: str, ca_path: str) -> str:
+        return Health(url, ca_path, login=LOGIN).ask()["detail"]
+
+    assert "certificate verify failed" in detail(f"{server.url}/guarded", theirs) and not server.heard
+    assert "mismatch" in detail(f"{misnamed.url}/guarded", ours) and not misnamed.heard
+    assert "/no/ca.pem cannot be read" in detail(server.url, "/no/ca.pem")
+    assert all(detail(f"{server.url}/guarded", ca_path).endswith("status 200") for ca_path in (ours, ""))
+    assert "without TLS" in detail(server.url, ours) and not plain.heard
+
+
+def test_an_address_of_ipv6_is_asked_with_its_port_or_the_usual_one(serve, monkeypatch):
+    try:
+        server = serve({"/": "/health", "/health": 200}, "::1")
+    except OSError:
+        pytest.skip("this host has no IPv6")
+    assert health(server.url)["ok"]
+    own = ("::1", int(server.url.rpartition(":")[2]))
+    connect, asked = socket.create_connection, []
+    monkeypatch.setattr(http.client.socket, "create_connection", lambda to, *_more: asked.append(to) or connect(own))
+    assert health("http://[::1]/health")["ok"] and asked == [("::1", 80)]
 
 
 @pytest.mark.parametrize(
@@ -49,7 +148,3 @@ def test_what_does_not_answer_is_not_well(url):
 def test_what_may_be_a_secret_in_the_url_is_not_told(url):
     found = health(url)
     assert not found["ok"] and "s3cret" not in found["detail"]
-
-
-def test_without_a_url_there_is_nothing_to_say():
-    assert health("") is None
