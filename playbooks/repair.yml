@@ -5,6 +5,7 @@
 # Repairs partial or complete manual migrations, and moves their services to TimeLock with the safeguards of
 # migrate.yml. Services that need no repair are left alone. Run it again after any failure.
 # With timelock_release_lock it only releases the locks of that run.
+# It also removes the finalizers that a run has left on the pods of a workload which was deleted since.
 - name: Choose what to repair
   hosts: atlasdb_services
   gather_facts: false
@@ -21,6 +22,13 @@
       delegate_to: localhost
       delegate_facts: true
       when: timelock_release_lock | default('') is truthy
+
+    - name: Let the pods of a deleted workload go
+      ansible.builtin.include_role:
+        name: atlasdb.timelock.atlasdb
+        tasks_from: release_pods.yml
+        rolespec_validate: false
+      when: atlasdb_service_manager | default('') == 'kubernetes'
 
 - name: Plan
   ansible.builtin.import_playbook: plan.yml

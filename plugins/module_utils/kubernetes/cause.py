@@ -23,13 +23,13 @@ _TELLING_LENGTH = 12
 def cause_of(workload: Workload) -> Explanation:
     """One pod speaks for all: the one that has failed most often."""
     unready = [pod for pod in workload.live_pods if not pod.is_ready]
-    pod = max(unready, key=lambda one: one.restarts, default=None)
+    pod = max(unready, key=lambda one: sum(each["restartCount"] for each in one.containers), default=None)
     logs = dict(_logs(workload, pod)) if pod else {}
     said = "\n".join(_warnings(workload, pod))
     secrets = _secrets(workload)
     texts = {**logs, "The cluster says": said}
     evidence = [f"{where}: [{lines}]." for where, text in texts.items() if (lines := excerpt(text, secrets))]
-    has_crashed = bool(pod and pod.restarts)
+    has_crashed = bool(pod and any(one["restartCount"] and not one["ready"] for one in pod.containers))
     line = telling_line(list(logs.values()), secrets, not has_crashed) or telling_line([said], secrets, False)
     return Explanation(shorten(line or workload.readiness), " ".join([f"{workload.readiness}.", *evidence]), False)
 

@@ -7,12 +7,18 @@
 from __future__ import annotations
 
 import contextlib
+import re
+from collections.abc import Mapping
 from typing import NamedTuple
 
 from ..refusal import Refusal
 from .kubectl import Object
 from .mounts import Key
 from .workload import Workload
+
+_PARTS = re.compile(r"\$\$|\$\((?P<name>[^)]*)\)|[^$]+|\$")
+_OF_A_SERVICE = re.compile(r"_(SERVICE_HOST$|PORT($|_))")
+"""The names of the variables that the kubelet adds for each Service."""
 
 
 class Variable(NamedTuple):
@@ -23,20 +29,37 @@ class Variable(NamedTuple):
 def environment_of(workload: Workload) -> dict[str, Variable]:
     """A later entry replaces an earlier one. One that cannot be read leaves the variable unknown."""
     container = workload.container
-    found: dict[str, Variable] = {}
+    found: dict[str, Variable | None] = {}
+    is_whole = True
     for entry in container.get("envFrom", []):
-        source = _source(entry, "Ref")
-        found.update({entry.get("prefix", "") + key: one for key, one in _variables(workload, source).items()})
+        variables = _variables(workload, _source(entry, "Ref"))
+        is_whole = is_whole and bool(variables)
+        found.update({entry.get("prefix", "") + key: one for key, one in variables.items()})
     for entry in container.get("env", []):
-        found.pop(entry["name"], None)
         reference = entry.get("valueFrom", {})
         if source := _source(reference, "KeyRef"):
             key = (reference.get("secretKeyRef") or reference["configMapKeyRef"])["key"]
-            if variable := _variables(workload, source).get(key):
-                found[entry["name"]] = variable
-        elif not reference and "$(" not in entry.get("value", ""):
-            found[entry["name"]] = Variable(entry.get("value", ""), is_secret=False)
-    return found
+            found[entry["name"]] = _variables(workload, source).get(key)
+        else:
+            found[entry["name"]] = None if reference else _expanded(entry.get("value", ""), found, is_whole)
+    return {name: one for name, one in found.items() if one}
+
+
+def _expanded(value: str, earlier: Mapping[str, Variable | None], is_whole: bool) -> Variable | None:
+    """As the kubelet reads it: ``$$`` is ``$``, ``$(NAME)`` an ``earlier`` variable, and any other name stays.
+
+    None if that takes a variable which is not known. Unless those are all (``is_whole``), any name may be one.
+    """
+    parts = []
+    for part in _PARTS.finditer(value):
+        text, name = part[0], part["name"]
+        if name is not None and (name in earlier or not is_whole or _OF_A_SERVICE.search(name)):
+            parts.append(earlier.get(name))
+        else:
+            parts.append(Variable("$" if text == "$$" else text, is_secret=False))
+    known = [one for one in parts if one]
+    whole = Variable("".join(one.value for one in known), any(one.is_secret for one in known))
+    return whole if len(known) == len(parts) else None
 
 
 def _source(entry: Object, ending: str) -> str:

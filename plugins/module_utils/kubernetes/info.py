@@ -19,9 +19,10 @@ from ..node.tls.client_ssl import UNCHECKED, Finding
 from .cause import cause_of
 from .environment import environment_of
 from .mounts import Key
-from .objections import objections, rollout_of
+from .objections import objections
 from .pods import seconds_of
 from .switching import last_switch
+from .template import seconds_before_stop, seconds_to_start
 from .workload import Workload
 
 _PROXIES = ("istio-proxy", "linkerd-proxy", "consul-dataplane", "envoy-sidecar", "kuma-sidecar")
@@ -62,6 +63,8 @@ def look(workload: Workload, asks_reach: bool) -> dict[str, Any]:
         "epoch": notes.epoch,
         "process": _process(workload),
         "clock": time.time(),
+        "start_timeout": seconds_to_start(workload.spec, settings.start_timeout),
+        "restarts": max((pod.failures(workload.container["name"]) for pod in live), default=0),
         "java_options": _java_options(workload, environment.values()),
         "objections": grave + ([] if "readinessProbe" in workload.container else [_NO_PROBE]),
         "start_command": shlex.join(
@@ -80,7 +83,11 @@ def look(workload: Workload, asks_reach: bool) -> dict[str, Any]:
             "replicas": workload.replicas_to_serve,
             "addresses": [pod.addresses for pod in live if pod.addresses],
             "proxies": sorted({one["name"] for pod in live for one in pod.containers}.intersection(_PROXIES)),
-            "rollout": rollout_of(workload),
+            "ready": len(workload.ready_pods),
+            "stop_seconds": seconds_before_stop(workload.spec),
+            "starts_in_turn": workload.starts_in_turn,
+            "can_surge": workload.can_surge,
+            "rollout": workload.rollout,
             "ending": [pod.name for pod in live if pod.is_deleted],
             "lost": sorted(name for uid, name in workload.unproved.items() if uid not in {pod.uid for pod in live}),
             "is_secret": any(key.is_secret for key in workload.keys),

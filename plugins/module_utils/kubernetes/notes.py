@@ -81,6 +81,10 @@ class Notes(NamedTuple):
     """Those of them for which a stop has waited in vain."""
     kept: Mapping[str, bytes] = {}
     """Files by their SHA-256."""
+    stopped: bool = False
+    """Whether a stop has ended under the hold, so that both its text and its gate must be there. Since 0.5.0."""
+    former: Mapping[str, Any] = {}
+    """The values that fields of the workload's ``spec`` had before a run changed them for a while. Since 0.5.0."""
 
     @classmethod
     def of(cls, secret: Object | None) -> Notes:
@@ -96,6 +100,9 @@ class Notes(NamedTuple):
             found = f"{name_of(secret)}, in which runs keep the workload's files, is not as a run has left it."
             raise Refusal("config-changed", found, "Restore that Secret from a backup.") from None
 
+    def without_hold(self) -> Notes:
+        return self._replace(hold=None, staged=None, stopped=False)
+
     def needed(self) -> set[str]:
         """The kept files that a note names."""
         staged, switch = self.staged, self.switch
@@ -105,7 +112,8 @@ class Notes(NamedTuple):
 
     def data(self) -> dict[str, str]:
         """The Secret's ``data``."""
-        notes = {key: _plain(value) for key, value in self._asdict().items() if key != "kept"}
+        left_out = ["kept", *(key for key in ("stopped", "former") if not getattr(self, key))]
+        notes = {key: _plain(value) for key, value in self._asdict().items() if key not in left_out}
         data = {_NOTES: json.dumps(notes).encode(), **{_KEPT + one: self.kept[one] for one in self.needed()}}
         return {key: base64.b64encode(content).decode() for key, content in data.items()}
 

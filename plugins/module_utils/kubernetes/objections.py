@@ -7,46 +7,18 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import NamedTuple
 
 from ..refusal import Refusal
 from .kubectl import Object, name_of
 from .online import revisions_of
 from .workload import Workload
+from .writers import unknown_owners, unpaused
 
 _NEIGHBOURS = {
     "deployments": "apps", "statefulsets": "apps", "daemonsets": "apps", "jobs": "batch", "cronjobs": "batch",
     "horizontalpodautoscalers": "autoscaling",
 }  # fmt: skip
 """The resources, with their groups, that may have the workload's configuration or scale it."""
-
-
-class _Tool(NamedTuple):
-    """A tool that undoes changes. Its ``marks`` are labels, annotations, field managers or kinds of owners."""
-
-    title: str
-    marks: tuple[str, ...]
-    pause: str
-
-
-_TOOLS = {
-    "argocd": _Tool(
-        "Argo CD",
-        ("argocd.argoproj.io/tracking-id", "argocd.argoproj.io/instance", "argocd-controller",
-         "argocd-application-controller"),
-        "Turn off the automated sync of its Application",
-    ),
-    "flux": _Tool(
-        "Flux",
-        ("kustomize.toolkit.fluxcd.io/name", "helm.toolkit.fluxcd.io/name"),
-        "Suspend its Kustomization or HelmRelease",
-    ),
-    "keda": _Tool(
-        "KEDA",
-        ("scaledobject.keda.sh/name", "ScaledObject"),
-        "Give its ScaledObject the annotation autoscaling.keda.sh/paused=true",
-    ),
-}  # fmt: skip
 
 
 def objections(workload: Workload) -> list[Refusal]:
@@ -58,24 +30,13 @@ def objections(workload: Workload) -> list[Refusal]:
     neighbours = workload.kubectl.find(",".join(f"{resource}.{group}" for resource, group in _NEIGHBOURS.items()))
     target = {"kind": workload.found["kind"], "name": workload.found["metadata"]["name"]}
     scalers = [one for one in neighbours if target.items() <= one["spec"].get("scaleTargetRef", {}).items()]
-    return [*found, *_unpaused(workload, [*own, *scalers]), *_sharing(workload, neighbours)]
-
-
-def rollout_of(workload: Workload) -> str | None:
-    """What shows that a rollout is under way."""
-    if not workload.is_observed:
-        return "its controller has not seen its last change"
-    status = workload.found["status"]
-    updated, there = status.get("updatedReplicas", 0), status.get("replicas", 0)
-    return f"{updated} of its {there} pods have its latest template" if updated < there else None
+    return [*found, *unpaused([*own, *scalers], workload.settings.paused), *_sharing(workload, neighbours)]
 
 
 def _of_own(workload: Workload, own: Sequence[Object]) -> Iterator[Refusal]:
     spec = workload.found["spec"]
     for one in own:
-        for owner in one["metadata"].get("ownerReferences", []):
-            found = f"{name_of(one)} belongs to {owner['kind']} {owner['name']}, whose operator would undo the hold."
-            yield Refusal("workload-managed", found)
+        yield from unknown_owners(one)
         if one.get("immutable"):
             do = "Deploy the workload with one that is not, and plan again."
             yield Refusal("config-not-writable", f"{name_of(one)} is immutable.", do)
@@ -109,20 +70,6 @@ def _missing_rights(workload: Workload) -> Iterator[Refusal]:
     missing = [" ".join(right).strip() for right, may in zip(wanted, workload.kubectl.may(requests)) if not may]
     if missing:
         yield Refusal("workload-denied", f"In the namespace {namespace}, the login may not: {'; '.join(missing)}.")
-
-
-def _unpaused(workload: Workload, objects: Sequence[Object]) -> Iterator[Refusal]:
-    for name, tool in _TOOLS.items():
-        marked = [name_of(one) for one in objects if _marks(one["metadata"]).intersection(tool.marks)]
-        if marked and name not in workload.settings.paused:
-            found = f"{tool.title} manages {', '.join(marked)}, and would undo what the run does."
-            yield Refusal("workload-managed", found, f"{tool.pause}. Then add {name} to atlasdb_kubernetes_paused.")
-
-
-def _marks(metadata: Object) -> set[str]:
-    managers = (one.get("manager") for one in metadata.get("managedFields", []))
-    owners = (one["kind"] for one in metadata.get("ownerReferences", []))
-    return {*metadata.get("labels", {}), *metadata.get("annotations", {}), *managers, *owners}
 
 
 def _sharing(workload: Workload, neighbours: Sequence[Object]) -> Iterator[Refusal]:

@@ -10,15 +10,19 @@ import time
 from typing import Any
 
 from ..node.files.epoch import Run
+from ..node.files.switching import SWITCHED
 from ..refusal import Refusal
 from . import offline
 from .cause import cause_of
 from .kubectl import FIELD_MANAGER, name_of
 from .pods import is_gated
-from .workload import Workload
+from .switching import last_switch
+from .template import seconds_to_start
+from .workload import Stop, Workload
+from .writers import writer_of
 
-_RESTARTS = 2
-"""A container that is down after so many restarts will not come up. Its first start may have met the hold."""
+_COMMON = 2
+"""What keeps so many pods from starting is no fault of one."""
 _SEE_LOG = "Fix what the pod's log and events say. If it only starts slowly, raise atlasdb_start_timeout."
 
 
@@ -26,27 +30,39 @@ def release(workload: Workload, at_least: int) -> bool:
     """Lift the gate, and give the workload the replicas that it had. Return whether that was needed."""
     switch = workload.notes.switch
     had = switch.replicas if switch and not (switch.served and workload.replicas) else workload.replicas
-    workload.remove_finalizers()
+    workload.let_pods_go()
     return workload.scale(max(had, at_least), held_by=None)
 
 
 def await_service(workload: Workload, run: Run) -> dict[str, Any]:
-    """The proof that all replicas are ready. Raises Refusal ``node-unhealthy`` or ``config-rewritten``."""
-    deadline, given = time.monotonic() + workload.settings.start_timeout, workload.files.install
-    while not (workload.serves and workload.is_observed):
-        is_hopeless = not workload.ready_pods and any(pod.restarts >= _RESTARTS for pod in workload.live_pods)
-        if is_hopeless or time.monotonic() > deadline:
+    """The proof that all replicas are ready. Raises Refusal ``node-unhealthy`` or ``config-rewritten``.
+
+    The time begins anew whenever the start has come further than before.
+    """
+    patience = seconds_to_start(workload.spec, workload.settings.start_timeout)
+    given, replicas, furthest, since = workload.files.install, workload.replicas, 0, time.monotonic()
+    workload.read_back()
+    while True:
+        if workload.notes.hold or workload.files.install != given:
+            raise _rewritten(workload, run)
+        if (progress := sum(pod.progress for pod in workload.live_pods)) > furthest:
+            furthest, since = progress, time.monotonic()
+        waited = (time.monotonic() - since) / max(patience, 1)
+        if workload.serves and workload.is_observed and not workload.skipped and (waited > 1 or not _rolls(workload)):
+            break
+        failing = sum(pod.is_crash_looping(workload.container["name"]) for pod in workload.live_pods)
+        if waited > 1 or (not workload.ready_pods and failing >= min(_COMMON, replicas)):
+            _make_pod(workload, replicas, 0)
             cause = cause_of(workload)
             found = f"{workload.name} does not serve after its start: {cause.line.rstrip('.')}. {cause.evidence}"
             raise Refusal("node-unhealthy", found, _SEE_LOG)
         # A StatefulSet waits for such a pod for ever.
         workload.delete([pod for pod in workload.pods if is_gated(pod.spec)])
+        if workload.starts_in_turn and (workload.skipped or failing or waited > 1 / 2 or _may_await_quorum(workload)):
+            there = {pod.name.rpartition("-")[2] for pod in workload.pods}
+            missing = [place for place in range(replicas) if str(workload.first_ordinal + place) not in there]
+            _make_pod(workload, replicas, max(missing, default=0))
         workload.read_later()
-        if workload.notes.hold or workload.files.install != given:
-            workload.note(staged=None)
-            offline.stop(workload, run, {})
-            found = f"Somebody has rewritten the configuration of {workload.name} during its start. It is held again."
-            raise Refusal("config-rewritten", found, "Pause whatever deploys it, then run the playbook again.")
     return {
         "kind": "serving",
         "pids": [{"pid": pod.name, "start": pod.uid} for pod in workload.ready_pods],
@@ -54,12 +70,45 @@ def await_service(workload: Workload, run: Run) -> dict[str, Any]:
     }
 
 
+def _rolls(workload: Workload) -> bool:
+    """Whether its pods are being replaced, as when something has answered the new file with a restart."""
+    return bool(workload.rollout) and workload.found["spec"].get("updateStrategy", {}).get("type") != "OnDelete"
+
+
+def _may_await_quorum(workload: Workload) -> bool:
+    """Embedded pods elect a leader. One that runs alone may never become ready, and then no other would be made."""
+    waiting = [pod for pod in workload.live_pods if pod.started_at(workload.container["name"]) and not pod.is_ready]
+    return bool(waiting) and last_switch(workload) != SWITCHED
+
+
+def _make_pod(workload: Workload, replicas: int, place: int) -> None:
+    """Have a StatefulSet count from the pod at ``place``, so that it makes that one without waiting for those before.
+
+    It ends no pod below its count until all the others are ready. With 0 it counts as it did.
+    """
+    if place != workload.skipped:
+        workload.scale(replicas, held_by=None, skipped=place)
+
+
+def _rewritten(workload: Workload, run: Run) -> Refusal:
+    """Hold and stop the workload again."""
+    writer = writer_of(workload.objects[workload.install.source], workload.install.key)
+    workload.note(staged=None)
+    workload.stop = Stop()
+    offline.stop(workload, run, {}, insists=True)
+    found = f"{writer} has rewritten {workload.install} during the start of {workload.name}."
+    return Refusal("config-rewritten", found, "Pause whatever deploys it, then run the playbook again.")
+
+
 def tidy(workload: Workload) -> None:
     """``rollout undo`` must find no revision with the gate, and a deployment no other owner of the replicas."""
+    workload.let_pods_go()
+    _settle_strategy(workload)
     switch, metadata = workload.notes.switch, workload.found["metadata"]
     if switch and not switch.served:
         awaited = {} if workload.settings.accept_unproven else workload.unproved
-        workload.note(switch=switch._replace(served=True), awaited=awaited)
+        workload.note(switch=switch._replace(served=True), awaited=awaited, former={})
+    workload.note(former={})
     labels = ",".join(
         f"{key}={value}" for key, value in workload.found["spec"]["selector"].get("matchLabels", {}).items()
     )
@@ -74,6 +123,20 @@ def tidy(workload: Workload) -> None:
     managers = metadata.get("managedFields", [])
     if (others := [one for one in managers if one["manager"] != FIELD_MANAGER]) != managers:
         workload.kubectl.patch(workload.found, {"metadata": {"managedFields": others or [{}]}})
+
+
+def _settle_strategy(workload: Workload) -> None:
+    """On TimeLock a second pod does no harm. Else nobody can tell when the last answer to the run's writes has come."""
+    former = workload.notes.former.get("strategy")
+    if former is None or workload.can_surge:
+        return
+    if last_switch(workload) == SWITCHED:
+        workload.change({"strategy": former})
+    else:
+        workload.warnings.append(
+            f"{workload.name} keeps the strategy Recreate, which the run has given it: with {former['type']} a rollout"
+            " lets timestamps go back. Put that into its chart."
+        )
 
 
 def revisions_of(workload: Workload) -> str:

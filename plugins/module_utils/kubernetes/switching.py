@@ -42,7 +42,7 @@ def switch_in(workload: Workload, run: Run, looked_at: Files | None) -> None:
     if workload.notes.hold is None and not workload.notes.staged and last_switch(workload) in (SWITCHED, REVERSED):
         return
     offline.require_held(workload)
-    offline.stop(workload, run, {})
+    offline.stop(workload, run, {}, insists=True)
     held, staged = offline.require_held(workload), workload.notes.staged
     if staged is None or staged.source != workload.own_files:
         found = f"No new configuration is staged for the files that {workload.name} has now."
@@ -70,14 +70,13 @@ def put_back(workload: Workload, run: Run, kept: bool) -> None:
     if going and held.replicas == 1 and not (kept or workload.settings.accept_unproven):
         found = f"{', '.join(going)} is not seen to have ended, and a second pod would issue the same timestamps."
         raise Refusal("node-still-running", found, offline.FENCE_IT)
-    # Any other pod stays in the API until its kubelet has ended it, so the next stop finds it by itself.
-    shown = {pod.uid for pod in workload.pods if not pod.is_deleted_by_force}
-    workload.note(awaited={uid: name for uid, name in workload.unproved.items() if uid not in shown})
+    workload.forget_pods_in_sight()
     _switch(workload, run, PUT_BACK, held, workload.own_files, notes.switch and notes.switch.embedded)
 
 
 def prove_configured(workload: Workload) -> dict[str, Any]:
     """The proof that the new file is in place, and that no pod runs. Raises Refusal."""
+    workload.read_back()
     how = last_switch(workload)
     if how not in (SWITCHED, REVERSED) or not workload.is_gated:
         found = f"{workload.name} does not have the file and the gate that the run has given it."
@@ -100,10 +99,12 @@ def _switch(workload: Workload, run: Run, how: str, held: Hold, new: Files, embe
     is_untold = earlier and (earlier.run_id == run.run_id or not earlier.served)
     deployed = earlier.deployed if earlier and is_untold else before
     replicas = held.replicas if how == PUT_BACK else workload.replicas_to_serve
+    if how == REVERSED or (how == PUT_BACK and not workload.is_on_timelock):
+        workload.forbid_surge()
     workload.note(switch=Switch(how, run.run_id, held, before, new, embedded, deployed, replicas))
     _write_runtime(workload, new)
     workload.write(workload.install, workload.text_of(new.install))
-    workload.notes = workload.notes._replace(hold=None, staged=None)
+    workload.notes = workload.notes.without_hold()
 
 
 def _write_runtime(workload: Workload, files: Files) -> None:

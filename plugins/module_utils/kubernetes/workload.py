@@ -13,7 +13,8 @@ from __future__ import annotations
 import posixpath
 import re
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
+from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from ..node.files.disk import sha256
@@ -23,11 +24,12 @@ from ..refusal import Refusal
 from .kubectl import Kubectl, Object, Runner
 from .mounts import Key, container_with, keys_at, mounts
 from .notes import Files, Hold, Notes
-from .pods import HELD, Pod, is_gated
+from .pods import EXPIRED_SECONDS, HELD, Pod, is_gated
 
 HELD_BY = "atlasdb.timelock/held-by"
 _UNIT = re.compile(r"(deployment|statefulset)/[a-z0-9][a-z0-9.-]*")
 _CORRECT_IT = "Correct atlasdb_service_unit, atlasdb_kubernetes_namespace or atlasdb_kubernetes_context."
+_LET_THEM_GO = "Deploy it again. If it is gone for good, repair.yml removes the finalizers."
 _FIRST_POLL_SECONDS, _LAST_POLL_SECONDS, _POLL_SHARE = 0.2, 2.0, 0.05
 
 
@@ -40,6 +42,7 @@ class Settings(NamedTuple):
     runtime_path: str | None
     stop_timeout: int
     start_timeout: int
+    watch_seconds: int
     context: str
     namespace: str
     container: str
@@ -52,6 +55,27 @@ class Settings(NamedTuple):
     """The folder of the run's report."""
     host: str
     """Its name in the inventory."""
+
+
+@dataclass
+class Stop:
+    """How far a call has come with its stop. It outlasts the attempts of that call. Times are monotonic."""
+
+    has_text: bool = False
+    has_gate: bool = False
+    """Which parts of the hold were put in place, so that their absence is somebody else's doing."""
+    undoings: list[str] = field(default_factory=list)
+    """A sentence for each time that somebody has undone the hold."""
+    watched_until: float = 0.0
+    began: float | None = None
+    """When the watch was over, and the run began to end pods."""
+    deadline: float = 0.0
+    expiring: set[str] | None = None
+    """The UIDs of the pods that must end before any is deleted."""
+
+
+class Deleted(Refusal):
+    """The workload is not there."""
 
 
 class Workload:
@@ -77,21 +101,37 @@ class Workload:
         self.other_pods: list[Pod] = []
         self.ended: set[str] = set()
         """The UIDs of the pods that were seen to have ended."""
+        self.stop = Stop()
+        self.warnings: list[str] = []
+        self.served_for = 0.0
+        """The seconds between readings that both showed a ready pod."""
+        self.is_stale = False
+        """Whether it or its configuration was written since the last reading. Nothing is proved then."""
         self._run = run
         self._sources: list[str] = []
 
     def read(self) -> None:
-        self.read_at = time.monotonic()
+        served_at = self.read_at if self.ready_pods else None
+        self.read_at, self.is_stale = time.monotonic(), False
         self._read_objects()
         notes = Notes.of(self.objects.get(self.notes_name))
         # The write of the new file ends the hold. Until the notes say so too, an old file that comes back is held.
         is_over = notes.switch and notes.switch.hold == notes.hold and notes.switch.is_in_place(self.files)
-        self.notes = notes._replace(hold=None, staged=None) if is_over else notes
+        self.notes = notes.without_hold() if is_over else notes
         if self._run:
             is_new_run(notes.epoch, self._run, self.name)
-        pods = [Pod(one) for one in self.kubectl.find("pods")]
-        self.pods = [pod for pod in pods if pod.belongs_to(self.found)]
-        self.other_pods = [pod for pod in pods if not pod.belongs_to(self.found)]
+        self._read_pods()
+        self.served_for += self.read_at - served_at if served_at is not None and self.ready_pods else 0.0
+
+    def read_back(self) -> None:
+        """Read it again if it was written since. The answer to a write does not show what has followed."""
+        if self.is_stale:
+            self.read()
+
+    def _read_pods(self) -> None:
+        pods = [Pod(one) for one in self.kubectl.find("pods", "--show-managed-fields")]
+        self.pods = [pod for pod in pods if pod.belongs_to(self.name)]
+        self.other_pods = [pod for pod in pods if not pod.belongs_to(self.name)]
         self.ended |= {pod.uid for pod in pods if not pod.may_run and (pod.is_deleted or not is_gated(pod.spec))}
 
     def read_later(self) -> None:
@@ -102,8 +142,7 @@ class Workload:
     def _read_objects(self) -> None:
         self.objects = self.kubectl.get([self.name, *self._sources, self.notes_name])
         if self.name not in self.objects:
-            where = f"the namespace {self.settings.namespace}" if self.settings.namespace else "kubectl's namespace"
-            raise Refusal("probe-blind", f"There is no {self.name} in {where}.", _CORRECT_IT)
+            raise self._deleted()
         self.found = self.objects[self.name]
         paths = [posixpath.normpath(path) for path in (self.settings.path, self.settings.runtime_path) if path]
         self.container = container_with(self.spec, paths[0], self.settings.container)
@@ -115,6 +154,15 @@ class Workload:
         self.install, *others = (self._existing(path, keys) for path, keys in possible.items())
         self.runtime = others[0] if others else None
         return None
+
+    def _deleted(self) -> Deleted:
+        self.notes = Notes.of(self.objects.get(self.notes_name))
+        self._read_pods()
+        where = f"the namespace {self.settings.namespace}" if self.settings.namespace else "kubectl's namespace"
+        found = f"There is no {self.name} in {where}."
+        if kept := ", ".join(pod.name for pod in self.pods if pod.has_finalizer):
+            return Deleted("probe-blind", f"{found} The finalizer of a run still keeps {kept}.", _LET_THEM_GO)
+        return Deleted("probe-blind", found, _CORRECT_IT)
 
     def _existing(self, path: str, keys: Sequence[Key]) -> Key:
         for key in reversed(keys):
@@ -130,7 +178,46 @@ class Workload:
 
     @property
     def replicas(self) -> int:
-        return int(self.found["spec"]["replicas"])
+        """With those that a run has taken out of the count for a moment."""
+        return int(self.found["spec"]["replicas"]) + self.skipped
+
+    @property
+    def first_ordinal(self) -> int:
+        """The number of a StatefulSet's first pod."""
+        return _start_of(self.notes.former.get("ordinals", self.found["spec"].get("ordinals")))
+
+    @property
+    def skipped(self) -> int:
+        """How many of its first pods a StatefulSet was told to pass over, so that it makes a later one."""
+        return _start_of(self.found["spec"].get("ordinals")) - self.first_ordinal
+
+    @property
+    def starts_in_turn(self) -> bool:
+        """Whether a pod is made only when the one before it is ready."""
+        return self.found["spec"].get("podManagementPolicy") == "OrderedReady" and self.replicas_to_serve > 1
+
+    @property
+    def is_lone_deployment(self) -> bool:
+        """Whether it has one pod, which elects no leader with others, and whose successor need not wait for its end."""
+        return self.found["kind"] == "Deployment" and self.replicas_to_serve == 1
+
+    @property
+    def is_on_timelock(self) -> bool:
+        """Whether the files that the run is about to replace are for TimeLock."""
+        return bool(self.notes.staged and self.notes.staged.from_timelock)
+
+    @property
+    def can_surge(self) -> bool:
+        """Whether a rollout starts a second pod beside its only one. That is so with ``maxSurge: 0`` too."""
+        return self.is_lone_deployment and self.found["spec"].get("strategy", {}).get("type") != "Recreate"
+
+    @property
+    def rollout(self) -> str | None:
+        """What shows that a rollout is under way."""
+        if not self.is_observed:
+            return "its controller has not seen its last change"
+        updated, there = (self.found["status"].get(count, 0) for count in ("updatedReplicas", "replicas"))
+        return f"{updated} of its {there} pods have its latest template" if updated < there else None
 
     @property
     def replicas_before(self) -> int:
@@ -235,39 +322,75 @@ class Workload:
         if self.content(key) != content:
             source = self.objects[key.source]
             self.objects[key.source] = self.kubectl.patch(source, key.patch(source, content))
-            self.changed = True
+            self.changed = self.is_stale = True
 
-    def scale(self, replicas: int, held_by: str | None) -> bool:
+    def change(self, spec: Object, **metadata: Any) -> None:
+        """Patch the workload itself."""
+        self.found = self.kubectl.patch(self.found, {"metadata": metadata, "spec": spec})
+        self.changed = self.is_stale = True
+
+    def keep(self, name: str) -> None:
+        """Note what this field of its ``spec`` is, before a run changes it."""
+        if name not in self.notes.former:
+            self.note(former={**self.notes.former, name: self.found["spec"].get(name)})
+
+    def forbid_surge(self) -> None:
+        """From now on a rollout ends the only pod first, whoever sets it off."""
+        if self.can_surge:
+            self.keep("strategy")
+            self.change({"strategy": {"type": "Recreate", "rollingUpdate": None}})
+
+    def scale(self, replicas: int, held_by: str | None, skipped: int = 0) -> bool:
         """Set replicas, gate and annotation in one write. Return whether that was needed.
 
         The annotation is there only with the gate, since a Deployment copies it to its current ReplicaSet for good.
         """
         gated = held_by is not None
-        now = self.replicas, self.is_gated, self.found["metadata"].get("annotations", {}).get(HELD_BY)
-        if now == (replicas, gated, held_by):
+        now = self.replicas, self.is_gated, self.found["metadata"].get("annotations", {}).get(HELD_BY), self.skipped
+        if now == (replicas, gated, held_by, skipped):
             return False
         gate = {"name": HELD, **({} if gated else {"$patch": "delete"})}
-        template = {"template": {"spec": {"schedulingGates": [gate]}}} if gated != self.is_gated else {}
-        patch = {"metadata": {"annotations": {HELD_BY: held_by}}, "spec": {"replicas": replicas, **template}}
-        self.found, self.changed = self.kubectl.patch(self.found, patch), True
+        spec: Object = {"template": {"spec": {"schedulingGates": [gate]}}} if gated != self.is_gated else {}
+        if skipped != self.skipped:
+            self.keep("ordinals")
+            spec["ordinals"] = {"start": self.first_ordinal + skipped} if skipped else self.notes.former["ordinals"]
+        self.change({**spec, "replicas": replicas - skipped}, annotations={HELD_BY: held_by})
         return True
 
     def add_finalizers(self) -> None:
         """No pod that is being deleted takes one."""
         bare = [pod for pod in self.live_pods if not (pod.has_finalizer or pod.is_deleted)]
-        self._patch_pods(bare, {"finalizers": [HELD]})
+        self._patch_pods(bare, {"metadata": {"finalizers": [HELD]}})
+        for pod in bare:
+            pod.found["metadata"].setdefault("finalizers", []).append(HELD)
 
-    def remove_finalizers(self) -> None:
-        self._patch_pods(
-            [pod for pod in self.pods if pod.has_finalizer], {"$deleteFromPrimitiveList/finalizers": [HELD]}
-        )
+    def expire(self, pods: Sequence[Pod]) -> None:
+        """Have their kubelet end them. Unlike a deleted pod, such a one counts as a replica until it has ended."""
+        going_on = [pod for pod in pods if not pod.is_expired]
+        self._patch_pods(going_on, {"spec": {"activeDeadlineSeconds": EXPIRED_SECONDS}})
 
-    def _patch_pods(self, pods: Sequence[Pod], metadata: Mapping[str, Any]) -> None:
+    def let_pods_go(self) -> None:
+        """Remove the finalizers, and the pods that have ended by ``expire``, which nothing else would collect."""
+        kept = [pod for pod in self.pods if pod.has_finalizer]
+        self._patch_pods(kept, {"metadata": {"$deleteFromPrimitiveList/finalizers": [HELD]}})
+        if names := [pod.name for pod in self.pods if pod.is_expired and not (pod.may_run or pod.is_deleted)]:
+            self.kubectl.delete(names)
+
+    def forget_pods_in_sight(self) -> None:
+        """A pod that stays in the API until its kubelet has ended it is found by the next stop anyway."""
+        shown = {pod.uid for pod in self.pods if not pod.is_deleted_by_force}
+        self.note(awaited={uid: name for uid, name in self.unproved.items() if uid not in shown})
+
+    def _patch_pods(self, pods: Sequence[Pod], patch: Object) -> None:
         if pods:
-            self.kubectl.patch_each([pod.name for pod in pods], {"metadata": metadata})
+            self.kubectl.patch_each([pod.name for pod in pods], patch)
 
     def delete(self, pods: Sequence[Pod]) -> None:
         """Until its controller has seen the last change, it would replace them by their like."""
         if self.is_observed and (names := [pod.name for pod in pods if not pod.is_deleted]):
             self.kubectl.delete(names)
             self.changed = True
+
+
+def _start_of(ordinals: Object | None) -> int:
+    return int((ordinals or {}).get("start", 0))

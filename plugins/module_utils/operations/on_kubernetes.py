@@ -21,7 +21,7 @@ from ..kubernetes.info import look
 from ..kubernetes.kubectl import Runner, Unsettled, WouldChange
 from ..kubernetes.notes import Files
 from ..kubernetes.patch import patch_of
-from ..kubernetes.workload import Settings, Workload
+from ..kubernetes.workload import Deleted, Settings, Workload
 from ..node.files.epoch import Run
 from ..node.files.switching import PUT_BACK
 from ..node.module_base import run_of
@@ -36,10 +36,13 @@ _SERVICE = {
     "host": _TEXT, "has_checker": _SWITCH, "fenced": _SWITCH,
     "stop_timeout": {"type": "int", "default": 120},
     "start_timeout": {"type": "int", "default": 300},
+    "watch_seconds": {"type": "int", "default": 5},
     "paused": {"type": "list", "elements": "str", "default": []},
     "reports": {"type": "path", "default": ""},
 }  # fmt: skip
 """What counts for a workload of the option ``service``."""
+RELEASE_PODS = "release_pods"
+"""The one module that is for workloads alone. It takes the options of node_info."""
 _ATTEMPTS = 30
 _AWAY_SECONDS = 2.0
 
@@ -50,7 +53,7 @@ def on_kubernetes(module: str, arguments: Parameters, check_mode: bool, runner: 
     """The result of the node's ``module``. ``runner`` runs kubectl."""
     service = {key: value for key, value in arguments["service"].items() if key in _SERVICE and value is not None}
     options = {
-        **import_module(f"{__package__}.{module}").ARGUMENT_SPEC,
+        **import_module(f"{__package__}.{'node_info' if module == RELEASE_PODS else module}").ARGUMENT_SPEC,
         "service": {"type": "dict", "options": _SERVICE},
     }
     validated = ArgumentSpecValidator(options).validate({**arguments, "service": service})
@@ -71,10 +74,13 @@ def on_kubernetes(module: str, arguments: Parameters, check_mode: bool, runner: 
 def _work(module: str, parameters: Parameters, check_mode: bool, runner: Runner, result: Result) -> None:
     paths = {key: parameters[key] for key in ("path", "runtime_path")}
     settings = Settings(service=parameters["service_name"], **paths, **parameters["service"])
-    run = None if module == "node_info" else run_of(dict(parameters))
+    run = run_of(dict(parameters)) if module in _EFFECTS else None
     workload = Workload(settings, run, check_mode, runner)
 
     def attempt() -> None:
+        if module == RELEASE_PODS:
+            _release_pods(workload)
+            return
         workload.read()
         if run is None:
             result.update(look(workload, bool(parameters["timelock"])))
@@ -87,6 +93,10 @@ def _work(module: str, parameters: Parameters, check_mode: bool, runner: Runner,
         _until_settled(attempt, workload, parameters.get("lock_timeout", 0))
     finally:
         result.update(changed=workload.changed, elapsed_at_proof=workload.read_at - workload.began)
+        if workload.warnings:
+            result["warnings"] = list(dict.fromkeys(workload.warnings))
+        if module in ("node_offline", "node_online"):
+            result["served_for"] = round(workload.served_for, 3)
 
 
 def _until_settled(attempt: Callable[[], None], workload: Workload, patience: float) -> None:
@@ -102,6 +112,18 @@ def _until_settled(attempt: Callable[[], None], workload: Workload, patience: fl
             if conflicts > _ATTEMPTS or patience < 0:
                 raise
             time.sleep(_AWAY_SECONDS if is_away else 0)
+
+
+def _release_pods(workload: Workload) -> None:
+    """If the workload was deleted, no later run would remove the finalizers. A pod that is lost stays on record."""
+    try:
+        workload.read()
+    except Deleted:
+        if any(pod.has_finalizer for pod in workload.pods):
+            if workload.notes.awaited:
+                workload.forget_pods_in_sight()
+            workload.let_pods_go()
+            workload.changed = True
 
 
 def _stage(workload: Workload, _run: Run, parameters: Parameters, _result: Result) -> None:
@@ -125,7 +147,11 @@ def _offline(workload: Workload, run: Run, parameters: Parameters, result: Resul
         offline.stop(workload, run, planned)
     elif state == "tried":
         offline.try_hold(workload, run)
-    result.update(proofs=offline.prove(workload), held=True, seen={"pids": parameters["planned"]})
+    proofs = offline.prove(workload)
+    if parameters["kvs_ports"]:
+        detail = "a pod that has ended has no connection, and the fence stands in for other clients"
+        proofs.append({"kind": "kvs_sockets", "seen_before": proofs[-1]["seen_before"], "detail": detail})
+    result.update(proofs=proofs, held=True, seen={"pids": parameters["planned"]})
 
 
 def _online(workload: Workload, run: Run, parameters: Parameters, result: Result) -> None:
@@ -143,7 +169,7 @@ def _online(workload: Workload, run: Run, parameters: Parameters, result: Result
         result["started"] |= online.release(workload, at_least=int(forward))
         _await_service(workload, run, result)
     else:
-        workload.remove_finalizers()
+        workload.let_pods_go()
 
 
 def _await_service(workload: Workload, run: Run, result: Result) -> None:

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import os
 import secrets
 import subprocess
 from collections.abc import Mapping
@@ -19,6 +20,8 @@ from .reconnecting import Reconnecting
 require_supported_core()
 
 COLLECTION = "atlasdb.timelock"
+_NO_PREFERENCES = {"KUBERC": "off", "KUBECTL_KUBERC": "false"}
+"""A kuberc changes the defaults of kubectl's options, so that a call may end with 0 and have done nothing."""
 
 
 class CallsNode(Reconnecting):
@@ -71,7 +74,7 @@ def run_on_controller(command: list[str], standard_input: str, seconds: float) -
     try:
         ended = subprocess.run(
             command, input=standard_input, capture_output=True, encoding="utf-8", errors="replace", timeout=seconds,
-            check=False,
+            check=False, env={**os.environ, **_NO_PREFERENCES},
         )  # fmt: skip
     except subprocess.TimeoutExpired:
         raise TimeoutError from None

@@ -154,6 +154,7 @@ _NARROWER = {
     # 60.0, as a division gives it, counts as whole.
     "atlasdb_start_timeout": Kind("a whole number of seconds", _is_amount),
     "atlasdb_stop_timeout": Kind("a whole number of seconds", _is_amount),
+    "atlasdb_kubernetes_watch_seconds": Kind("a whole number of seconds", _is_amount),
     "atlasdb_validate_command": Kind(
         "a command with %s in it, and with all its quotes closed", _or_nothing(_is_checker), is_shown=False
     ),

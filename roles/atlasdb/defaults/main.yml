@@ -23,6 +23,7 @@ atlasdb_kubernetes_context: ""
 atlasdb_kubernetes_namespace: ""
 atlasdb_kubernetes_container: ""
 atlasdb_kubernetes_paused: []
+atlasdb_kubernetes_watch_seconds: 5
 atlasdb_service_ports: []
 atlasdb_health_url: ""
 atlasdb_health_login: {}

@@ -153,10 +153,16 @@ argument_specs:
         type: list
         elements: str
         default: []
-        choices: [argocd, flux, keda]
+        choices: [argocd, flux, keda, external-secrets, config-sync]
         version_added: 0.4.0
         description:
           - The tools that manage the workload, and that you have paused for the time of the run.
+      atlasdb_kubernetes_watch_seconds:
+        type: int
+        default: 5
+        version_added: 0.5.0
+        description:
+          - How long a run watches its hold for other writers before it ends any pod. The pods serve meanwhile.
       atlasdb_start_command:
         type: str
         default: ""

@@ -29,6 +29,7 @@ atlasdb_workload: >-
     'namespace': atlasdb_kubernetes_namespace,
     'container': atlasdb_kubernetes_container,
     'paused': atlasdb_kubernetes_paused,
+    'watch_seconds': atlasdb_kubernetes_watch_seconds,
     'stop_timeout': atlasdb_stop_timeout,
     'start_timeout': atlasdb_start_timeout,
     'has_checker': atlasdb_validate_command is truthy,

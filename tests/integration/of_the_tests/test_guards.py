@@ -22,6 +22,7 @@ PLAN = f"{UNITS}/planning"
 OWNERSHIP = f"{UNITS}/node/processes/test_ownership.py"
 SWITCHING = f"{UNITS}/node/files/test_switching.py"
 WORKLOAD = f"{UNITS}/kubernetes/test_handover.py"
+WRITERS = f"{UNITS}/kubernetes/test_other_writers.py"
 NEXT = f"{PLAN}/test_next_command.py"
 STORE = "tests/integration/postgres/test_postgres_store.py"
 MODULES = "tests/integration/postgres/test_kvs_modules.py"
@@ -47,6 +48,30 @@ GUARDS = {
     "a_pod_is_seen_to_end": Guard(
         "kubernetes/offline.py", "workload.unproved and not _may_go_on(workload)",
         f"{WORKLOAD}::test_a_pod_that_is_not_seen_to_end_proves_nothing_and_the_others_come_back",
+    ),
+    "a_running_container_is_no_end": Guard(
+        "kubernetes/pods.py", '"running" in state',
+        f"{UNITS}/kubernetes/test_reading.py::test_a_container_that_runs_outweighs_every_other_sign",
+    ),
+    "the_cluster_has_seen_the_stop": Guard(
+        "kubernetes/offline.py", "not workload.is_observed",
+        f"{WORKLOAD}::test_nothing_is_proved_until_the_cluster_has_acted_on_the_stop",
+    ),
+    "every_pod_that_may_run_is_deleted": Guard(
+        "kubernetes/offline.py", "not all(pod.is_deleted for pod in workload.live_pods)",
+        f"{WORKLOAD}::test_nothing_is_proved_until_the_cluster_has_acted_on_the_stop",
+    ),
+    "a_gated_pod_has_not_ended": Guard(
+        "kubernetes/workload.py", "pod.is_deleted or not is_gated(pod.spec)",
+        f"{WORKLOAD}::test_a_gated_pod_has_not_ended_since_its_gate_may_be_lifted", "True",
+    ),
+    "no_rollout_starts_a_second_embedded_pod": Guard(
+        "kubernetes/workload.py", 'self.found["spec"].get("strategy", {}).get("type") != "Recreate"',
+        f"{WRITERS}::test_no_answer_to_a_rehearsal_makes_two_embedded_pods_and_one_serves_in_the_end",
+    ),
+    "a_lone_pod_ends_before_it_is_deleted": Guard(
+        "kubernetes/offline.py", "not workload.is_lone_deployment",
+        f"{WRITERS}::test_no_answer_to_a_rehearsal_makes_two_embedded_pods_and_one_serves_in_the_end", "True",
     ),
     "no_other_pod_has_the_configuration": Guard(
         "kubernetes/offline.py", "pod.may_run and workload.shares_with(pod.spec)",

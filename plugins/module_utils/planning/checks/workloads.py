@@ -25,7 +25,7 @@ _FENCE = "Put up a fence (atlasdb_kvs_new_login)"
 def check_workloads(service: Service, course: Course) -> list[Refusal | str]:
     """Refusals for what cannot be done, or not be proved, on Kubernetes."""
     nodes = [node for node in service.read if node.workload] if course.todo in MOVES else []
-    checks = (_procedure, _rollout, _proxy, _lost_pods, _leader_block)
+    checks = (_procedure, _rollout, _proxy, _lost_pods, _leader_block, _surge)
     found = [finding for node in nodes for check in checks for finding in check(service, node)]
     return [*found, *(_outage_by_list(service, node) for node in nodes if _stops_for_list(course, node))]
 
@@ -98,3 +98,13 @@ def _leader_block(service: Service, node: Node) -> Iterator[Refusal]:
     if goes_back and node.replicas > 1 and node.config.get("leaders_back", 0) is None:
         found = f"{node.name} has {node.replicas} replicas, and its embedded configuration has no leader block."
         yield Refusal("reverse-multi-node", found, "Scale it to 1, and keep any autoscaler from raising that.")
+
+
+def _surge(service: Service, node: Node) -> Iterator[str]:
+    """With several replicas there is a leader block, under which one more pod does no harm."""
+    if node.workload.get("can_surge") and service.request.direction in (MIGRATE, REVERSE):
+        yield (
+            f"{node.name}: a rollout of {node.workload['name']} starts a second pod beside its only one, and with"
+            " embedded timestamps these then go back. The run sets the strategy Recreate, and leaves it so unless the"
+            " service ends on TimeLock. Put that into its chart"
+        )

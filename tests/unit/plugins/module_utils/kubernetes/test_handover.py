@@ -10,7 +10,7 @@ import base64
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.node_facts import describe
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes import workload
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.kubectl import name_of
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.kubernetes.cluster import (
     NEW,
     OLD,
@@ -25,10 +25,7 @@ WRITES = range(1, 14)
 
 @pytest.fixture
 def cluster(monkeypatch):
-    made = Cluster()
-    monkeypatch.setattr(workload, "Kubectl", made)
-    monkeypatch.setattr(workload, "_FIRST_POLL_SECONDS", 0.001)
-    return made
+    return Cluster().stand_in(monkeypatch)
 
 
 def assert_serves(cluster, files):
@@ -168,6 +165,48 @@ def test_a_pod_that_has_vanished_since_the_plan_is_refused_before_the_outage(clu
     assert_serves(cluster, OLD)
 
 
+@pytest.mark.parametrize("sign", ["an old generation", "a pod that is not deleted"])
+def test_nothing_is_proved_until_the_cluster_has_acted_on_the_stop(cluster, sign):
+    run = Run(1)
+    run.stage(), run.stop()
+    if sign == "an old generation":
+        cluster.workload["metadata"]["generation"] += 1
+    else:
+        pod = cluster._add("Pod", "orders-9", spec={**SPEC, "nodeName": "machine"})
+        pod["metadata"].update(labels={"pod-template-hash": "1"})
+        pod["metadata"].update(ownerReferences=[{"kind": "ReplicaSet", "name": "orders-1"}])
+        cluster.settle = lambda: None
+    assert run.stop(state="proved").get("code") == "node-still-running"
+
+
+def test_a_gated_pod_has_not_ended_since_its_gate_may_be_lifted(cluster):
+    run = Run(1)
+    run.stage(), run.stop()
+    cluster.deploy(OLD, replicas=2)
+    gated = cluster.pods[0]
+
+    def lift_the_gate():
+        gated["spec"].update(schedulingGates=[], nodeName="machine")
+        cluster.lost = {name_of(gated)}
+
+    at_write(cluster, cluster.writes + 1, lift_the_gate)
+    assert run.stop().get("code") == "proof-missing"
+
+
+def test_the_pods_of_a_deleted_workload_are_let_go_and_one_that_was_lost_stays_on_record(cluster):
+    cluster.lost = {"pod/orders-1"}
+    Run(1).stop()
+    assert not Run(2).call("release_pods")["changed"] and len(cluster.pods) == 2
+    del cluster.objects["deployment/orders"]
+    cluster.objects["pod/orders-1"]["metadata"]["deletionGracePeriodSeconds"] = 0
+    assert "finalizer" in Run(2).info()["found"] and "repair.yml" in Run(2).info()["do"]
+    assert [Run(2).call("release_pods")["changed"] for _twice in range(2)] == [True, False]
+    assert not any(pod["metadata"].get("finalizers") for pod in cluster.pods)
+    del cluster.objects["pod/orders-1"]
+    cluster.objects["deployment/orders"] = cluster.workload
+    assert Run(2).info()["workload"]["lost"] == ["pod/orders-1"]
+
+
 def test_a_pod_of_nobody_with_the_configuration_is_found_by_the_plan_and_by_the_proof(cluster):
     cluster._add("Pod", "forgotten", spec={**SPEC, "nodeName": "machine"})
     assert [one["code"] for one in Run(1).info()["objections"]] == ["config-shared"]
@@ -189,6 +228,10 @@ def test_a_workload_that_somebody_has_scaled_to_nothing_was_not_seen_and_gets_it
         ({"annotations": {"argocd.argoproj.io/tracking-id": "x"}}, {}, ["flux"], "workload-managed"),
         ({"annotations": {"argocd.argoproj.io/tracking-id": "x"}}, {}, ["argocd"], None),
         ({"labels": {"helm.toolkit.fluxcd.io/name": "x"}}, {}, [], "workload-managed"),
+        ({"labels": {"reconcile.external-secrets.io/managed": "true"}}, {}, [], "workload-managed"),
+        ({"ownerReferences": [{"kind": "ExternalSecret", "name": "one"}]}, {}, [], "workload-managed"),
+        ({"ownerReferences": [{"kind": "ExternalSecret", "name": "one"}]}, {}, ["external-secrets"], None),
+        ({"annotations": {"configmanagement.gke.io/managed": "enabled"}}, {}, [], "workload-managed"),
         ({}, {"paused": True}, [], "workload-rollout"),
         ({}, {"persistentVolumeClaimRetentionPolicy": {"whenScaled": "Delete"}}, [], "workload-unsupported"),
     ],

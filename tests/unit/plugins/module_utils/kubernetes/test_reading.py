@@ -7,9 +7,11 @@
 from __future__ import annotations
 
 import os
+from types import SimpleNamespace
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes import kubectl
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.environment import environment_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.kubectl import Kubectl, Unsettled, WouldChange
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.mounts import Key, keys_at, mounts
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.pods import HELD, Pod
@@ -17,25 +19,60 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.ja
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.node_action import run_on_controller
 
+ENDED, NOT_FOUND = {"terminated": {"reason": "Error"}}, {"terminated": {"reason": "ContainerStatusUnknown"}}
+WRITTEN_BY = {
+    "kubelet": [{"f:phase": {}, "f:startTime": {}}],
+    "control plane": [{"f:startTime": {}}, {"f:phase": {}, "f:conditions": {}}],
+}
+
 
 @pytest.mark.parametrize(
-    ("phase", "state", "reason", "may_run"),
+    ("phase", "writer", "state", "has_sandbox", "may_run"),
     [
-        ("Running", "terminated", None, True),
-        ("Pending", None, None, True),
-        ("Failed", "terminated", None, False),
-        ("Failed", "waiting", None, False),
-        ("Failed", "running", "DeletionByPodGC", True),
-        ("Failed", "waiting", "DeletionByPodGC", True),
-        ("Failed", None, "DeletionByPodGC", True),
-        ("Failed", "terminated", "DeletionByPodGC", False),
+        ("Running", "kubelet", ENDED, False, True),
+        ("Pending", "kubelet", None, False, True),
+        ("Failed", "kubelet", ENDED, True, False),
+        ("Succeeded", "kubelet", ENDED, False, False),
+        ("Failed", "kubelet", {"waiting": {}}, False, False),
+        ("Failed", "kubelet", None, False, False),
+        ("Failed", "kubelet", NOT_FOUND, False, False),
+        ("Failed", "kubelet", NOT_FOUND, True, True),
+        ("Failed", "control plane", {"waiting": {}}, False, True),
+        ("Failed", "control plane", None, False, True),
+        ("Failed", "control plane", NOT_FOUND, False, True),
+        ("Failed", "control plane", ENDED, True, True),
+        ("Failed", "control plane", ENDED, False, False),
     ],
 )
-def test_only_its_kubelet_can_say_that_a_pod_has_ended(phase, state, reason, may_run):
-    status = {"phase": phase, "conditions": [{"reason": reason}], "containerStatuses": [{"state": {state: {}}}]}
-    status = status if state else {**status, "containerStatuses": []}
-    pod = {"metadata": {"deletionTimestamp": "now"}, "spec": {"nodeName": "machine"}, "status": status}
-    assert Pod(pod).may_run is may_run
+def test_only_its_kubelet_can_say_that_a_pod_has_ended(phase, writer, state, has_sandbox, may_run):
+    assert pod_with(phase, writer, state, has_sandbox).may_run is may_run
+
+
+def pod_with(phase, writer, state, has_sandbox):
+    sandbox = {"type": "PodReadyToStartContainers", "status": str(has_sandbox)}
+    status = {"phase": phase, "conditions": [sandbox], "containerStatuses": [{"state": state}] if state else []}
+    managers = [{"fieldsV1": {"f:status": fields}} for fields in WRITTEN_BY[writer]]
+    metadata = {"deletionTimestamp": "now", "managedFields": managers}
+    return Pod({"metadata": metadata, "spec": {"nodeName": "machine"}, "status": status})
+
+
+def test_a_container_that_runs_outweighs_every_other_sign():
+    assert pod_with("Failed", "kubelet", {"running": {}}, has_sandbox=False).may_run
+
+
+@pytest.mark.parametrize(
+    ("value", "read"),
+    [
+        ("a$$b", "a$b"), ("$$$", "$$"), ("a$b$", "a$b$"), ("$(A)$(A)", "11"), ("$$(A)", "$(A)"), ("$$$(A)", "$1"),
+        ("$(A", "$(A"), ("$($$", "$($"), ("$(LATER)", "$(LATER)"), ("$(B$$)", "$(B$$)"), ("$()", "$()"),
+        ("$(POD)", None), ("$(DB_SERVICE_HOST)", None),
+    ],
+)  # fmt: skip
+def test_a_variable_is_read_as_the_kubelet_reads_it_or_else_is_unknown(value, read):
+    earlier = [{"name": "A", "value": "1"}, {"name": "POD", "valueFrom": {"fieldRef": {}}}]
+    container = {"env": [*earlier, {"name": "X", "value": value}, {"name": "LATER", "value": "2"}]}
+    found = environment_of(SimpleNamespace(container=container)).get("X")
+    assert (found and found.value) == read
 
 
 def test_a_pod_without_a_machine_may_run_unless_it_is_gated():
@@ -129,6 +166,11 @@ def test_an_error_that_quotes_a_secret_is_told_without_it(tmp_path, monkeypatch,
         Kubectl("", "shop", False, run_on_controller).patch(SECRET, {"data": {"install.yml": "hunter22"}})
     assert (raised.value.code, isinstance(raised.value, Unsettled)) == (code, is_repeated)
     assert "hunter22" not in f"{raised.value} {(tmp_path / 'line').read_text()}"
+
+
+def test_no_preference_of_the_operator_reaches_kubectl(monkeypatch):
+    monkeypatch.setenv("KUBERC", "preferences.yml")
+    assert run_on_controller(["sh", "-c", "echo $KUBERC"], "", 600).output == "off\n"
 
 
 def test_check_mode_writes_nothing_and_a_missing_kubectl_is_named(tmp_path, monkeypatch):

@@ -1,0 +1,23 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Remove a run's finalizers from the pods of a workload that was deleted."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ansible.plugins.action import ActionBase
+
+from ..module_utils.operations.on_kubernetes import RELEASE_PODS, on_kubernetes
+from ..plugin_utils.actions.node_action import run_on_controller
+
+
+class ActionModule(ActionBase):
+    """See the module's documentation."""
+
+    _supports_check_mode = True
+
+    def run(self, tmp: str | None = None, task_vars: dict | None = None) -> dict[str, Any]:
+        return on_kubernetes(RELEASE_PODS, self._task.args, self._task.check_mode, run_on_controller)

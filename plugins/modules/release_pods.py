@@ -1,0 +1,59 @@
+#!/usr/bin/python
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: release_pods
+short_description: For the roles only. Let the pods of a deleted workload leave the cluster
+version_added: 0.5.0
+description:
+  - A run gives the pods of a workload of Kubernetes a finalizer, until it has seen their end. This removes it, if the
+    workload is not there any more. A workload that is there is left alone.
+options:
+  path:
+    description: The install configuration, as in M(atlasdb.timelock.node_info).
+    type: path
+    required: true
+  service_name:
+    description: The name of the service.
+    type: str
+    required: true
+  service:
+    description: The workload, as the role C(atlasdb) describes it.
+    type: dict
+    required: true
+extends_documentation_fragment: [atlasdb.timelock.attributes, atlasdb.timelock.roles_only]
+attributes:
+  check_mode:
+    description: Says whether a pod has such a finalizer.
+    support: full
+  diff_mode:
+    description: No difference is shown.
+    support: none
+"""
+
+EXAMPLES = r"""
+- name: Remove the finalizers, if the workload was deleted
+  atlasdb.timelock.release_pods:
+    path: /etc/orders/install.yml
+    service_name: orders
+    service: {manager: kubernetes, unit: deployment/orders}
+"""
+
+RETURN = r""" # """
+
+from ansible.module_utils.basic import AnsibleModule
+
+
+def main() -> None:
+    """Say that this file is documentation: the action of the same name does the work."""
+    names = {"path": "path", "service_name": "str", "service": "dict"}
+    options = {name: {"type": kind, "required": True} for name, kind in names.items()}
+    module = AnsibleModule(argument_spec=options, supports_check_mode=True)
+    module.fail_json(msg="atlasdb.timelock.release_pods is an action, and runs from a playbook's task only.")
+
+
+if __name__ == "__main__":
+    main()
