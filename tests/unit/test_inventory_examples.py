@@ -24,7 +24,7 @@ EXAMPLES = dict(re.findall(r"^## ([^\n]+)\n(?:(?!^## ).)*?^```yaml\n(.*?)^```", 
     r"^```yaml\n(.*?)^```", (ROOT / "README.md").read_text(encoding="utf-8"), re.MULTILINE | re.DOTALL
 )
 ALLOWED_GROUPS = {"all", "ungrouped", "atlasdb_services", "cassandra_nodes", "postgres_poolers", "timelock_servers"}
-SECRETS = {f"vault_{name}_password": "secret" for name in ("orders", "orders_2", "dba", "key_store")}
+SECRETS = {f"vault_{name}_password": "secret" for name in ("orders", "orders_2", "dba", "key_store", "monitor")}
 
 
 def options(role):
@@ -64,7 +64,7 @@ def variables(inventory, host):
 
 def test_there_is_an_example_for_each_case():
     assert list(EXAMPLES) == [
-        "High availability", "Service managers", "Two services on one machine", "PostgreSQL",
+        "High availability", "Service managers", "The health URL", "Two services on one machine", "PostgreSQL",
         "PostgreSQL with a fence", "PostgreSQL behind a pooler", "Cassandra", "Hooks", "Configuration from a template",
         "TLS", "Stores and TimeLock behind another host", "Hundreds of services",
     ]  # fmt: skip
