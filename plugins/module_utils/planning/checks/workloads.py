@@ -19,6 +19,7 @@ _AWAIT_IT = (
     "Wait until it has. If its machine is lost, a migration needs a fence (atlasdb_kvs_new_login). Or see that its"
     " processes are gone, and say so in timelock_accept_unproven."
 )
+_SCALE_IT = "Scale it to 1, and keep any autoscaler from raising that."
 _FENCE = "Put up a fence (atlasdb_kvs_new_login)"
 
 
@@ -93,11 +94,14 @@ def _lost_pods(service: Service, node: Node) -> Iterator[Refusal | str]:
 
 
 def _leader_block(service: Service, node: Node) -> Iterator[Refusal]:
-    """A workload may have grown on TimeLock."""
+    """Several embedded pods need one. A workload may have grown on TimeLock, and any run may have to put it back."""
+    if node.replicas > 1 and node.mode == "embedded" and not (service.invalidated or service.record.unfinished):
+        found = f"{node.name} has {node.replicas} replicas, and no leader block: each issues timestamps of its own."
+        yield Refusal(_UNSUPPORTED, found, _SCALE_IT)
     goes_back = service.request.direction == REVERSE and node.own_mode == TIMELOCK
     if goes_back and node.replicas > 1 and node.config.get("leaders_back", 0) is None:
         found = f"{node.name} has {node.replicas} replicas, and its embedded configuration has no leader block."
-        yield Refusal("reverse-multi-node", found, "Scale it to 1, and keep any autoscaler from raising that.")
+        yield Refusal("reverse-multi-node", found, _SCALE_IT)
 
 
 def _surge(service: Service, node: Node) -> Iterator[str]:

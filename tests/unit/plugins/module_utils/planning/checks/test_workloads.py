@@ -27,12 +27,16 @@ def workload(mode="leader", host="10.0.9.9", config=None, **facts):
 
 
 def refusals(node, store=None, **settings):
+    return [one["code"] for one in planned(node, store, **settings)["refusals"]]
+
+
+def planned(node, store=None, **settings):
     store = store or fleets.store()
     seen = {**store, "view": {"names": NAMES}, "server": {"straight": ["10.0.9.9:5432"]}}
     stores = {"orders": {**store, "pod_sockets": sockets_of_pods(seen, [Node.of(node)])}}
     timelock = {**fleets.TIMELOCK, "namespaces": ["orders"] if store["backup"] else []}
     plan = plan_fleet([node], stores, timelock, fleets.settings(playing=["orders-1"], **settings))
-    return [one["code"] for one in plan["services"]["orders"]["refusals"]]
+    return plan["services"]["orders"]
 
 
 def test_a_leader_block_is_compared_with_the_replicas():
@@ -50,11 +54,18 @@ def test_a_leader_block_is_compared_with_the_replicas():
         (workload(proxies=["istio-proxy"]), "workload-unsupported"),
         (workload(host="127.0.0.1"), "workload-unsupported"),
         ({**workload(), "migration": "automated"}, "workload-unsupported"),
+        (workload("embedded"), "workload-unsupported"),
         (workload(lost=["pod/orders-0"]), "proof-missing"),
     ],
 )
 def test_what_cannot_be_proved_on_kubernetes_is_refused(node, code):
     assert refusals(node) == [code]
+
+
+@pytest.mark.parametrize("can_surge", [True, False])
+def test_a_lone_pod_that_a_rollout_would_double_is_warned_of_and_not_refused(can_surge):
+    plan = planned(workload("embedded", replicas=1, addresses=PODS[:1], can_surge=can_surge))
+    assert plan["todo"] == "migrate" and any("Recreate" in note for note in plan["notes"]) == can_surge
 
 
 def test_a_rolling_rehearsal_is_refused_by_name():
