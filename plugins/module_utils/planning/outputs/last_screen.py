@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from typing import Callable, List, NamedTuple
 
 from ...printable import printable
-from ..node_state import SERVING, abbreviate_names, availability, group_by_text, states_of
+from ..node_state import SERVING, UNKNOWN, abbreviate_names, availability, group_by_text, states_of
 from ..service_plan import ServicePlan
 from .conditions import describe_service
 from .instructions import STATUS, Instruction, instructions, log_causes, shortened, without_next_run
@@ -42,6 +42,8 @@ class Failed(NamedTuple):
     instructions: Sequence[Instruction]
     urgency: int
     """2 unless all its nodes are known to serve, 1 if they do, and 0 if nothing is wrong with it."""
+    is_unread: bool = False
+    """Whether all its nodes may serve, and some could not be read."""
 
     @classmethod
     def of(
@@ -56,7 +58,7 @@ class Failed(NamedTuple):
         details = [f"Cause ({one['code']}): {shortened(one['found'])}" for one in failures]
         if now is None:
             unread = [Instruction("To see where it is", STATUS)]
-            return cls(name, f"{name} could not be read at the end. {result}", details, unread, 2)
+            return cls(name, f"{name} could not be read at the end. {result}", details, unread, 2, is_unread=True)
         states, status = states_of(now), status_of(now)
         state, first = availability(states), status["first"]
         is_up = all(one.state == SERVING for one in states.values())
@@ -80,7 +82,8 @@ class Failed(NamedTuple):
         advice = without_next_run(first["do"] if first else failures[0]["do"] if failures else "")
         details += [*([f"To do: {advice}"] if advice else []), *(f"Also: {need}" for need in needs)]
         headline = f"{name} is {state}." if state else f"It is not known whether {name} is up."
-        return cls(name, f"{headline} {result}", details, typed, 2 if not is_up else 1 if failures else 0)
+        is_unread = not is_up and all(one.state in (SERVING, UNKNOWN) for one in states.values())
+        return cls(name, f"{headline} {result}", details, typed, 2 if not is_up else 1 if failures else 0, is_unread)
 
 
 def lines_of(failed: Failed, to_type: ToType) -> list[str]:
@@ -107,9 +110,11 @@ def last_screen(failed: Sequence[Failed], to_type: ToType) -> list[str]:
         lines, shown = lines + block, shown + 1
     counts = [f"Not begun: {abbreviate_names([one.service for one in waiting])}."] if waiting else []
     if shown < len(wrong):
-        down = sum(one.urgency == 2 for one in wrong)
+        unread = sum(one.is_unread for one in wrong)
+        down = sum(one.urgency == 2 for one in wrong) - unread
+        unknown = f" Of {unread} that is not known." if unread else ""
         counts.append(
-            f"{len(wrong)} services have failed, and {down} of them are not wholly up. Read on in the report, or in"
-            f" {STATUS}, for {abbreviate_names([one.service for one in wrong[shown:]])}."
+            f"{len(wrong)} services have failed, and {down} of them are not wholly up.{unknown} Read on in the report,"
+            f" or in {STATUS}, for {abbreviate_names([one.service for one in wrong[shown:]])}."
         )
     return [*map(printable, counts), *lines]

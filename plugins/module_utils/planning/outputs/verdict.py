@@ -251,7 +251,8 @@ def _failed(plan: dict, service: ServicePlan, end: dict, voice: dict, now: Servi
 
 _LOST = (
     "{} was lost in a task of atlasdb_before_stop_tasks or atlasdb_after_start_tasks, so that nobody went on with the"
-    " others, or put them back. Those that had left a load balancer are out of it"
+    " others, or put them back. Those that had left a load balancer are out of it. Ansible drops a node also if the"
+    " host to which such a task is delegated cannot be reached: its output above names that host"
 )
 
 
