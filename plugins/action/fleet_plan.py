@@ -8,8 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from ansible.utils.display import Display
+
 from ..module_utils.operations.fleet_plan import fleet_plan
 from ..module_utils.planning.checks.kept_plan import parse_plan
+from ..module_utils.planning.checks.reach_checks import is_of_reach
 from ..module_utils.planning.outputs.plan_lines import hook_warnings, shown_table
 from ..module_utils.planning.outputs.workflow import JOB, refuse_job
 from ..module_utils.printable import printable
@@ -48,6 +51,8 @@ class ActionModule(OperationAction):
         result = super().perform(task_vars)
         if "services" not in result:
             return result
+        if task_vars.get("timelock_step") == "prepare":
+            _warn_of_trials(self._task.args.get("kept") or {}, result["services"])
         # Play variables are exempt: the playbook sets some of a role's internal variables there.
         left = find_unknown([place for place in given if place.where not in (EXTRA, OF_THE_PLAY)])
         refusals = refuse_internal(self._loader), refuse_left_in_the_inventory(left)
@@ -93,6 +98,15 @@ class ActionModule(OperationAction):
         where = printable(str(self._task.delegate_to or task_vars["inventory_hostname"]))
         found = f"timelock_delegate names another machine, {where}. Only the controller can tell how old a proof is."
         return _refused(result, Refusal("delegate-elsewhere", found))
+
+
+def _warn_of_trials(first: Mapping, services: Mapping) -> None:
+    """Only the ``first`` plan is printed, and no pod has tried TimeLock for that one."""
+    for name, service in services.items():
+        printed = first.get("services", {}).get(name, {}).get("notes", [])
+        for note in filter(is_of_reach, service["notes"]):
+            if note not in printed:
+                Display().warning(printable(f"{name}: {note}"))
 
 
 def _refused(result: dict, refusal: Refusal) -> dict:

@@ -43,6 +43,8 @@ options:
     description:
       - Try TimeLock as the service would, as its user and from its working directory. See RV(reach).
       - Each server is asked only whether it leads, which creates no namespace.
+      - For a workload of Kubernetes only mounted objects are read. In step 1 of the roles, and not in check mode, a pod
+        tries the rest.
     type: dict
     version_added: 0.3.0
     suboptions:

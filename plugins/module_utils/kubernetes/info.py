@@ -15,7 +15,6 @@ from typing import Any
 from ..node.files.disk import sha256
 from ..node.files.switching import SWITCHED
 from ..node.processes.java import options_in
-from ..node.tls.client_ssl import UNCHECKED, Finding
 from .cause import cause_of
 from .environment import environment_of
 from .mounts import Key
@@ -26,7 +25,6 @@ from .template import seconds_before_stop, seconds_to_start
 from .workload import Workload
 
 _PROXIES = ("istio-proxy", "linkerd-proxy", "consul-dataplane", "envoy-sidecar", "kuma-sidecar")
-_UNREACHED = Finding(UNCHECKED, "", "whether the pods reach TimeLock, and have the files of timelock_client_ssl")
 _NO_PROBE = {
     "code": "probe-blind",
     "found": "The container has no readinessProbe, so it counts as serving as soon as it runs.",
@@ -35,8 +33,8 @@ _NO_PROBE = {
 }
 
 
-def look(workload: Workload, asks_reach: bool) -> dict[str, Any]:
-    """The result of node_info. ``workload`` in it has what only a workload has."""
+def look(workload: Workload) -> dict[str, Any]:
+    """The result of node_info, but for ``reach``. ``workload`` in it has what only a workload has."""
     notes, settings, own = workload.notes, workload.settings, workload.own_files
     hold, switch, live = notes.hold, notes.switch, workload.live_pods
     cause = None if workload.serves or (hold and not live) else cause_of(workload)
@@ -77,7 +75,6 @@ def look(workload: Workload, asks_reach: bool) -> dict[str, Any]:
         "atlasdb_version": None,
         "missing_files": [],
         "unreadable_files": [],
-        "reach": {"findings": [_UNREACHED._asdict()], "servers": {}, "detours": []} if asks_reach else None,
         "workload": {
             "name": workload.name,
             "replicas": workload.replicas_to_serve,

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import itertools
 import json
 import re
 from collections.abc import Sequence
@@ -77,6 +78,22 @@ class Kubectl:
     def create(self, new: Object) -> Object:
         return self._write("create", "--filename=-", "--validate=false", given=new)
 
+    def admitted(self, new: Object) -> Object:
+        """What the cluster would make of ``new``."""
+        return self._objects("create", "--filename=-", "--validate=false", "--dry-run=server", *_AS_JSON, given=new)[0]
+
+    def execute(self, pod: str, container: str, command: Sequence[str], seconds: float) -> str:
+        """What the ``command`` prints in a container that runs."""
+        self._require_effects()
+        return self._run("exec", pod, f"--container={container}", "--", *command, seconds=seconds)
+
+    def debug(self, pod: str, name: str, target: Object, command: Sequence[str], fields: Object) -> None:
+        """Add an ephemeral container with these ``fields``, and with the image and the processes of the ``target``."""
+        self._require_effects()
+        named = {"container": name, "target": target["name"], "image": target["image"], "profile": "baseline"}
+        options = [f"--{option}={value}" for option, value in named.items()]
+        self._run("debug", pod, *options, "--attach=false", "--custom=/dev/stdin", "--", *command, given=fields)
+
     def patch(self, found: Object, patch: Object) -> Object:
         """The object after a strategic merge, which is made only if it is still as it was ``found``."""
         metadata = {**patch.get("metadata", {}), "resourceVersion": found["metadata"]["resourceVersion"]}
@@ -105,12 +122,13 @@ class Kubectl:
             raise Unsettled("node-unreachable", f"kubectl {arguments[0]} has printed no JSON.", _REACH_IT) from None
         return list(answer.get("items", [answer]))
 
-    def _run(self, *arguments: str, given: Object | None = None) -> str:
-        call = f"kubectl {' '.join(word for word in arguments if not word.startswith('-'))}"
+    def _run(self, *arguments: str, given: Object | None = None, seconds: float = _SECONDS) -> str:
+        own = itertools.takewhile(lambda word: word != "--", arguments)
+        call = f"kubectl {' '.join(word for word in own if not word.startswith('-'))}"
         try:
-            answer = self._runner([*self.command, *arguments], json.dumps(given) if given else "", _SECONDS)
+            answer = self._runner([*self.command, *arguments], json.dumps(given) if given else "", seconds)
         except TimeoutError:
-            raise Unsettled("node-unreachable", f"{call} has had no answer in {_SECONDS} s.", _REACH_IT) from None
+            raise Unsettled("node-unreachable", f"{call} has had no answer in {seconds} s.", _REACH_IT) from None
         except OSError as error:
             found = f"kubectl cannot be run on the controller: {error.strerror}."
             raise Refusal("controller-requirements", found, "Install kubectl, in a folder of PATH.") from None

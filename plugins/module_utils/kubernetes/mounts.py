@@ -47,7 +47,7 @@ class Key(NamedTuple):
 def container_with(spec: Object, path: str, named: str) -> Object:
     """The container of the pod ``spec`` that is ``named``, or else the only one that has ``path`` from a volume."""
     containers = spec["containers"]
-    fitting = [one for one in containers if (one["name"] == named if named else _mount_of(one, path))]
+    fitting = [one for one in containers if (one["name"] == named if named else mount_of(one, path))]
     if len(fitting) == 1 or not (named or fitting):
         return dict((fitting or containers)[0])
     names = ", ".join(one["name"] for one in fitting or containers)
@@ -57,16 +57,16 @@ def container_with(spec: Object, path: str, named: str) -> Object:
 
 def keys_at(spec: Object, container: Object, path: str) -> list[Key]:
     """The keys that may be at ``path``. Of those that exist the last one counts. Raises Refusal."""
-    mount = _mount_of(container, path)
+    mount = mount_of(container, path)
     if mount is None:
         found = f"No volume of the container {container['name']} has {path}: the file is in the image, or nowhere."
         raise Refusal("config-not-writable", found, f"If the path is wrong, correct it in the inventory. {_MOUNT_IT}")
-    volume: Object = next((one for one in spec.get("volumes", []) if one["name"] == mount["name"]), {})
+    volume = volume_of(spec, mount)
     if mount.get("subPathExpr") or not volume.keys() & {"configMap", "secret", "projected"}:
         raise Refusal("config-not-writable", f"{path} {_origin(spec, mount, volume)}.", _MOUNT_IT)
-    inside = posixpath.normpath(posixpath.join(mount.get("subPath", ""), posixpath.relpath(path, mount["mountPath"])))
+    inside = path_in_volume(mount, path)
     keys: list[Key] = []
-    for source, items in _sources(volume):
+    for source, items in sources_of(volume):
         listed = [item["key"] for item in items if posixpath.normpath(item["path"]) == inside]
         keys += [Key(source, key) for key in (listed if items else [inside])]
     return keys
@@ -77,23 +77,31 @@ def mounts(spec: Object, key: Key) -> bool:
     containers = [*spec.get("initContainers", []), *spec["containers"]]
     for volume in spec.get("volumes", []):
         used = [one for each in containers for one in each.get("volumeMounts", []) if one["name"] == volume["name"]]
-        for source, items in _sources(volume):
+        for source, items in sources_of(volume):
             paths = [item["path"] for item in items if item["key"] == key.key] if items else [key.key]
-            if source == key.source and any(_is_within(path, one.get("subPath", "")) for path in paths for one in used):
+            if source == key.source and any(is_within(path, one.get("subPath", "")) for path in paths for one in used):
                 return True
     return False
 
 
-def _is_within(path: str, folder: str) -> bool:
+def is_within(path: str, folder: str) -> bool:
     return f"{posixpath.normpath(f'/./{path}')}/".startswith(f"{posixpath.normpath(f'/./{folder}').rstrip('/')}/")
 
 
-def _mount_of(container: Object, path: str) -> Object | None:
-    above = [one for one in container.get("volumeMounts", []) if _is_within(path, one["mountPath"])]
+def mount_of(container: Object, path: str) -> Object | None:
+    above = [one for one in container.get("volumeMounts", []) if is_within(path, one["mountPath"])]
     return max(above, key=lambda one: len(one["mountPath"].rstrip("/")), default=None)
 
 
-def _sources(volume: Object) -> Iterator[tuple[str, list[Object]]]:
+def volume_of(spec: Object, mount: Object) -> Object:
+    return next((one for one in spec.get("volumes", []) if one["name"] == mount["name"]), {})
+
+
+def path_in_volume(mount: Object, path: str) -> str:
+    return posixpath.normpath(posixpath.join(mount.get("subPath", ""), posixpath.relpath(path, mount["mountPath"])))
+
+
+def sources_of(volume: Object) -> Iterator[tuple[str, list[Object]]]:
     """The ConfigMaps and Secrets of a volume, each with the keys that it lists. One that lists none gives all."""
     for part in volume["projected"].get("sources", []) if "projected" in volume else [volume]:
         for kind in ("configMap", "secret"):

@@ -16,7 +16,7 @@ from typing import Any
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
-from ..kubernetes import offline, online, switching
+from ..kubernetes import offline, online, switching, trial
 from ..kubernetes.info import look
 from ..kubernetes.kubectl import Runner, Unsettled, WouldChange
 from ..kubernetes.notes import Files
@@ -33,7 +33,7 @@ from ..run.operation import Result
 _TEXT, _SWITCH = {"type": "str", "default": ""}, {"type": "bool", "default": False}
 _SERVICE = {
     "unit": _TEXT, "context": _TEXT, "namespace": _TEXT, "container": _TEXT, "accept_unproven": _TEXT,
-    "host": _TEXT, "has_checker": _SWITCH, "fenced": _SWITCH,
+    "host": _TEXT, "has_checker": _SWITCH, "fenced": _SWITCH, "may_try": _SWITCH,
     "stop_timeout": {"type": "int", "default": 120},
     "start_timeout": {"type": "int", "default": 300},
     "watch_seconds": {"type": "int", "default": 5},
@@ -73,6 +73,7 @@ def on_kubernetes(module: str, arguments: Parameters, check_mode: bool, runner: 
 
 def _work(module: str, parameters: Parameters, check_mode: bool, runner: Runner, result: Result) -> None:
     paths = {key: parameters[key] for key in ("path", "runtime_path")}
+    may_try = parameters["service"].pop("may_try") and not check_mode
     settings = Settings(service=parameters["service_name"], **paths, **parameters["service"])
     run = run_of(dict(parameters)) if module in _EFFECTS else None
     workload = Workload(settings, run, check_mode, runner)
@@ -83,7 +84,8 @@ def _work(module: str, parameters: Parameters, check_mode: bool, runner: Runner,
             return
         workload.read()
         if run is None:
-            result.update(look(workload, bool(parameters["timelock"])))
+            question = parameters["timelock"]
+            result.update(look(workload), reach=question and trial.reach(workload, question, may_try))
             return
         if not check_mode:
             workload.note(epoch={"service": run.service, "epoch": run.epoch, "run_id": run.run_id})

@@ -11,6 +11,7 @@ import tempfile
 from collections.abc import Mapping
 from itertools import islice
 
+from ..planning.checks.reach_checks import is_of_reach
 from ..planning.outputs.document import REPORT, document
 from ..planning.outputs.verdict import FAILED
 from ..run import journal
@@ -52,7 +53,8 @@ def report_of(params: dict, made: str, by: dict) -> dict:
     ``ended`` defaults to now, unless ``params`` has it.
     """
     lines = journal.by_service(journal.read(file_of(params, "jsonl")))
-    plan = params["plan"]
+    services = {name: _as_tried(one, lines.get(name, [])) for name, one in params["plan"]["services"].items()}
+    plan = {**params["plan"], "services": services}
     ended = ends_of(lines, plan["services"], params["directory"])
     ends = {}
     for name, end in params["verdict"]["services"].items():
@@ -64,6 +66,15 @@ def report_of(params: dict, made: str, by: dict) -> dict:
     told["ended"] = params.get("ended") or made
     told["command"] = next((end.get("command") for end in ends.values() if end["outcome"] == FAILED), None)
     return {**document(REPORT, plan, made, by, ends), **told}
+
+
+def _as_tried(service: dict, lines: list) -> dict:
+    """The plan of a ``service``, with what its step 1 has found of the way to TimeLock."""
+    again = [line["plan"]["services"] for line in lines if "plan" in line and line["step"] == "prepare"]
+    if not again:
+        return service
+    tried = filter(is_of_reach, again[0][service["service"]]["notes"])
+    return {**service, "notes": [*(note for note in service["notes"] if not is_of_reach(note)), *tried]}
 
 
 _IN_SHORT = ("outcome", "already", "ts", "fresh_before_start", "outage_seconds", "window_seconds", "failure", "left")

@@ -33,6 +33,7 @@ atlasdb_workload: >-
     'stop_timeout': atlasdb_stop_timeout,
     'start_timeout': atlasdb_start_timeout,
     'has_checker': atlasdb_validate_command is truthy,
+    'may_try': timelock_step | default('') == 'prepare',
     'fenced': timelock_part.fenced | default(false),
     'accept_unproven': timelock_accept_unproven | default('', true) | string,
     'reports': hostvars['localhost'].timelock_report_folder | default(''),

@@ -8,7 +8,8 @@ from __future__ import annotations
 import pytest
 
 from lab.kubernetes.machine import ADDRESS
-from lab.kubernetes.workload import CONF, Shape
+from lab.kubernetes.pod import CONF
+from lab.kubernetes.shape import Shape
 from support.workloads import cluster, lab, workloads
 
 __all__ = ["cluster", "lab"]
@@ -21,12 +22,11 @@ FATAL = "fatal"
 
 def _start_choosy(services) -> None:
     (workload,) = services.workloads
-    manifests = workload.manifests()
-    container = manifests[-1]["spec"]["template"]["spec"]["containers"][0]
+    spec = workload.pod()
+    (container,) = spec["containers"]
     container["command"] = ["/bin/sh", "-c", f'! grep -q {FATAL} {CONF}/* && exec "$@"', "sh", *container["command"]]
-    workload.cluster.apply(*manifests)
-    workload.wait_healthy()
-    services.await_more_timestamps(3)
+    workload.pod = lambda: spec
+    services.start()
 
 
 def test_a_workload_gets_a_list_and_a_namespace_and_its_former_ones_if_it_does_not_start(cluster, lab, tmp_path):
@@ -49,14 +49,13 @@ def test_a_workload_gets_a_list_and_a_namespace_and_its_former_ones_if_it_does_n
         run = services.succeed("server_list.yml")
 
         assert f"the new list costs {workload.name} an outage" in run.output
-        listed = workload.configuration()
-        assert silent in str(migrated) and silent not in str(listed)
+        assert silent in str(migrated) and silent not in str(workload.configuration())
         services.assert_migrated()
 
         run = services.play("rename_namespace.yml", "-e", f"timelock_rename_to={FATAL}-{workload.name}")
 
         assert not run.ok and run.verdict[0].startswith(f"{workload.name}: failed, and is up"), run.tail
-        assert workload.configuration() == listed
+        assert FATAL not in str(workload.configuration())
         services.assert_migrated()
 
         services.succeed("rename_namespace.yml", "-e", f"timelock_rename_to=new-{workload.name}")

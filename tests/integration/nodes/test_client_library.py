@@ -22,6 +22,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.client_s
     UNCHECKED,
     read_stores,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.store_files import OnDisk
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.client import TimeLock
 
@@ -55,7 +56,7 @@ def compare(library, tmp_path, monkeypatch):
     (tmp_path / "none.pem").touch()
 
     def verdict(settings):
-        ours = read_stores({"trustStorePath": str(tmp_path / "none.pem"), **settings}, Place(None, None, None))
+        ours = read_stores({"trustStorePath": str(tmp_path / "none.pem"), **settings}, OnDisk(Place(None, None, None)))
         java = library(settings)
         weights = {finding.weight for finding in ours.findings}
         warned = [one for one in ours.findings if one.weight == MAY_FAIL]
@@ -125,7 +126,7 @@ def test_a_folder_is_loaded_or_refused_as_by_the_client(samples, library, tmp_pa
             (folder / name).write_bytes(other.encode() if is_other else content)
         settings = {"trustStorePath": samples[0].written(tmp_path)["trustStorePath"]}
         settings |= {f"{store}Path": str(folder), f"{store}Type": kind}
-        weights = [finding.weight for finding in read_stores(settings, Place(None, None, None)).findings]
+        weights = [finding.weight for finding in read_stores(settings, OnDisk(Place(None, None, None))).findings]
         assert weights == ([FAILS] if library(settings).error else []), layout
 
 

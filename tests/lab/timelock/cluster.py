@@ -97,7 +97,7 @@ class Cluster:
                 listeners[index] = self._listen(node)
         if not os.path.exists(self._settings_path):
             if self._settings["tls"]:
-                make_authority(self.folder)
+                make_authority(self.folder, (self._settings["address"],))
             _write_json(self._settings_path, self._settings)
         for index, sockets in listeners.items():
             self._spawn(index, sockets)

@@ -20,21 +20,19 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from ...refusal import Refusal
 from ...tls.der import Damaged, NotUnderstood
 from ..commands import program
-from ..commands.as_service import Place
-from ..files import disk
 from . import java_pem
 from .java_stores import Bag, Jks, Pkcs12, binary_store, certificate_in, own_certificate
+from .store_files import Files, Unseen
 
 FAILS, MAY_FAIL, UNCHECKED = "fails", "may fail", "unchecked"
 """What a finding means for the client."""
 
 STORE_CODE = "config-tls-missing"
 
-_LARGEST_STORE = 16 << 20
 _OPENSSL_SECONDS = 10
+_PASSWORD_VARIABLE = "KEY_STORE_PASSWORD"
 _PRINTED_BLOCK = re.compile(r"^-----BEGIN ([A-Z ]+)-----$([^-]*)", re.MULTILINE)
 
 _COPY = "Copy it there again, as a binary file."
@@ -97,10 +95,10 @@ class _Unusable(Exception):
         self.finding = Finding(weight, STORE_CODE, found, do)
 
 
-def read_stores(ssl: dict[str, str], place: Place) -> ClientSsl:
-    """Read the stores that ``ssl`` names, by AtlasDB's keys. The caller must have entered ``place``."""
+def read_stores(ssl: dict[str, str], files: Files) -> ClientSsl:
+    """Read the stores that ``ssl`` names, by AtlasDB's keys."""
     read = ClientSsl()
-    trust, keys = _TrustStore(ssl, place, read.findings), _KeyStore(ssl, place, read.findings)
+    trust, keys = _TrustStore(ssl, files, read.findings), _KeyStore(ssl, files, read.findings)
     with trust.reading():
         read.trust = trust.read()
     with keys.reading():
@@ -114,10 +112,10 @@ class _Store:
     prefix: str
     what: str
 
-    def __init__(self, ssl: dict[str, str], place: Place, findings: list[Finding]):
+    def __init__(self, ssl: dict[str, str], files: Files, findings: list[Finding]):
         said = {key: value for key, value in ssl.items() if value and key.startswith(self.prefix)}
         self._said = {key[len(self.prefix) :]: value for key, value in said.items()}
-        self._place, self._findings = place, findings
+        self._seen, self._findings = files, findings
         self._path = self._said.get("Path", "")
         by_name = "PEM" if self._path.rstrip("/").endswith(("key", "pem", "cer", "crt")) else "JKS"
         self._type = self._said.get("Type", by_name).upper()
@@ -130,6 +128,8 @@ class _Store:
             yield
         except _Unusable as error:
             self._findings.append(error.finding)
+        except Unseen as error:
+            self._findings.append(Finding(UNCHECKED, STORE_CODE, str(error)))
         except Damaged as error:
             self._findings.append(Finding(FAILS, STORE_CODE, f"{self._name} {error}", _COPY))
         except NotUnderstood:
@@ -139,7 +139,7 @@ class _Store:
         hidden = [self.prefix + key for key, value in self._said.items() if "${" in value]
         if hidden:
             raise _Unusable(UNCHECKED, f"the {self.what}, since only the service can resolve its {hidden[0]}")
-        if not os.path.isabs(self._path) and self._place.folder is None:
+        if not os.path.isabs(self._path) and not self._seen.knows_folder:
             raise _Unusable(UNCHECKED, f"{self._name}, since it is not known in which folder the service starts")
 
     @contextlib.contextmanager
@@ -152,7 +152,7 @@ class _Store:
 
     def _binary(self) -> Jks | Pkcs12:
         as_pem = f"If it is PEM, set {self.prefix}Type: PEM in timelock_client_ssl. Else copy it there again."
-        if os.path.isdir(self._path):
+        if self._seen.is_folder(self._path):
             raise _Unusable(FAILS, f"{self._name} is a folder, and the client reads it as {self._type}", as_pem)
         content = self._content(self._path)
         store = binary_store(content)
@@ -165,16 +165,16 @@ class _Store:
 
     def _files(self, path: str) -> list[str]:
         """The file ``path``, or all in that folder that is not hidden."""
-        if not os.path.isdir(path):
+        if not self._seen.is_folder(path):
             return [path]
         try:
-            return [os.path.join(path, name) for name in sorted(os.listdir(path)) if not name.startswith(".")]
+            return [os.path.join(path, name) for name in sorted(self._seen.names(path)) if not name.startswith(".")]
         except OSError as error:
             raise self._unreadable(path, error) from None
 
     def _folder_of_puppet(self, name: str) -> str:
         path = os.path.join(self._path, name)
-        if not os.path.isdir(path):
+        if not self._seen.is_folder(path):
             self._content(path)  # which says so if it is missing, or out of reach
             found = f"{path} is no folder, and the client needs one for its {self.what} of the type PUPPET"
             raise _Unusable(FAILS, found, f"Correct {self.prefix}Path or {self.prefix}Type in timelock_client_ssl.")
@@ -182,24 +182,24 @@ class _Store:
 
     def _content(self, path: str) -> bytes:
         try:
-            content = disk.read(path, _LARGEST_STORE)
-        except Refusal as refusal:
-            raise self._unreadable(path, refusal.__cause__) from None
+            content = self._seen.content(path)
+        except OSError as error:
+            raise self._unreadable(path, error) from None
         if content is None:
             found = f"{os.path.abspath(path)} does not exist, and the client needs it for its {self.what}"
             raise _Unusable(FAILS, found, f"Put it there, or correct {self.prefix}Path in timelock_client_ssl.")
-        if len(content) == _LARGEST_STORE:
+        if len(content) == self._seen.largest:
             raise _Unusable(UNCHECKED, f"{path}, which is too large for a {self.what}")
         return content
 
-    def _unreadable(self, path: str, error: BaseException | None) -> _Unusable:
+    def _unreadable(self, path: str, error: OSError) -> _Unusable:
         path = os.path.abspath(path)
         if not isinstance(error, PermissionError):
             found = f"{path} is no file that can be read, and the client needs it for its {self.what}"
             return _Unusable(FAILS, found, f"Move it away, or correct {self.prefix}Path in timelock_client_ssl.")
-        if not self._place.is_its_user():
+        if self._seen.user is None:
             return _Unusable(UNCHECKED, f"{path}, which Ansible's login cannot read")
-        found = f"{path} cannot be read by the service, which runs as the user {os.geteuid()}"
+        found = f"{path} cannot be read by the service, which runs as the user {self._seen.user}"
         return _Unusable(FAILS, found, f"Let that user read it: namei -l {shlex.quote(path)} shows the modes.")
 
 
@@ -216,14 +216,18 @@ class _TrustStore(_Store):
         if isinstance(store, Pkcs12) and (store.hides or (store.unmarked and not store.trusted)):
             return self._unmarked(store, path)
         add = f"keytool -importcert -noprompt -alias timelock-ca -file AUTHORITY.pem -keystore {shlex.quote(path)}"
-        return Trust(store.trusted, self._lacks(), f"Add that authority on the node: {add}")
+        return Trust(store.trusted, self._lacks(), f"Add that authority {self._seen.where}: {add}")
 
     def _lacks(self) -> str:
         return f"{self._name} lacks the authority of its certificate"
 
+    def _unused_name(self, path: str, ending: str) -> str:
+        stem = os.path.splitext(path)[0]
+        return f"{stem}-plain.{ending}" if self._seen.exists(f"{stem}.{ending}") else f"{stem}.{ending}"
+
     def _unmarked(self, store: Pkcs12, path: str) -> Trust:
         """keytool would copy nothing from such a store, with or without its password."""
-        new = _unused_name(path, "pem")
+        new = self._unused_name(path, "pem")
         seen = f"only {len(store.trusted)} of its certificates" if store.trusted else "no certificate in it"
         encrypted = "are encrypted, while the client opens it without a password, and as a rule " if store.hides else ""
         legacy = " (OpenSSL 3 needs -legacy for an old store)" if store.hides else ""
@@ -231,21 +235,21 @@ class _TrustStore(_Store):
             store.trusted,
             f"{self._name} is PKCS12 that keytool has not made, and the client finds {seen}: they {encrypted}lack"
             " Java's trust attribute",
-            f"Set trustStorePath in timelock_client_ssl to {new}, with no trustStoreType, and make that on the node"
-            f"{legacy}: {shlex.join(['openssl', 'pkcs12', '-nokeys', '-in', path, '-out', new])}",
+            f"Set trustStorePath in timelock_client_ssl to {new}, with no trustStoreType, and make that"
+            f" {self._seen.where}{legacy}: {shlex.join(['openssl', 'pkcs12', '-nokeys', '-in', path, '-out', new])}",
             hides=True,
         )
 
     def _locked(self, store: Pkcs12, path: str) -> Trust:
         """A trust store is opened without a password, and keytool's default since Java 9 then shows nothing."""
-        new = _unused_name(path, "jks")
+        new = self._unused_name(path, "jks")
         convert = ["-srckeystore", path, "-srcstoretype", "PKCS12", "-destkeystore", new, "-deststoretype", "JKS"]
         seen = f"only {len(store.trusted)} of its certificates" if store.trusted else "no certificate in it"
         return Trust(
             store.trusted,
             f"{self._name} is PKCS12, which the client opens without a password, and so finds {seen}",
-            f"Set trustStorePath in timelock_client_ssl to {new}, and make that on the node, with the store's password:"
-            f" {shlex.join(['keytool', '-importkeystore', *convert])}",
+            f"Set trustStorePath in timelock_client_ssl to {new}, and make that {self._seen.where}, with the store's"
+            f" password: {shlex.join(['keytool', '-importkeystore', *convert])}",
             hides=True,
         )
 
@@ -259,7 +263,7 @@ class _TrustStore(_Store):
             if len(found) < content.count(java_pem.BEGIN):
                 passed_over.append(file)
         if not passed_over:
-            return Trust(certificates, self._lacks(), f"Add that authority to {path} on the node, in PEM.")
+            return Trust(certificates, self._lacks(), f"Add that authority to {path} {self._seen.where}, in PEM.")
         lacks = f"{self._lacks()}, or has it in {passed_over[0]} where the client passes it over"
         return Trust(certificates, lacks, "Have that authority there, with nothing before BEGIN on its line.")
 
@@ -288,7 +292,7 @@ class _KeyStore(_Store):
                 path = os.path.abspath(self._path)
                 change = shlex.join(["keytool", "-keypasswd", "-alias", key.alias, "-keystore", path])
                 found = f"the key {key.alias} in {self._name} has another password than the store"
-                raise _Unusable(FAILS, found, f"Give it the store's password on the node: {change}")
+                raise _Unusable(FAILS, found, f"Give it the store's password {self._seen.where}: {change}")
         return [key.pem for key in chosen if key.pem]
 
     def _is_chosen(self, alias: str) -> bool:
@@ -351,11 +355,10 @@ class _KeyStore(_Store):
 
     def _by_openssl(self, store: Pkcs12, password: str) -> str:
         """Python has no ciphers. Java 8 encrypts with one that OpenSSL 3 has only among its legacy."""
-        os.environ["KEY_STORE_PASSWORD"] = password
-        command = ["openssl", "pkcs12", "-in", os.path.abspath(self._path), "-nodes", "-nomacver"]
+        command = ["openssl", "pkcs12", "-nodes", "-nomacver", "-passin", f"env:{_PASSWORD_VARIABLE}"]
         for more in ([], ["-legacy"]):
-            with contextlib.suppress(OSError):
-                answer = program.ask([*command, "-passin", "env:KEY_STORE_PASSWORD", *more], _OPENSSL_SECONDS)
+            with contextlib.suppress(OSError), self._seen.for_a_program(self._path) as path, _exported(password):
+                answer = program.ask([*command, "-in", path, *more], _OPENSSL_SECONDS)
                 if answer.status == 0:
                     return answer.output
                 if "cipherfinal error" in answer.words and len(store.keys) == 1:
@@ -389,9 +392,13 @@ class _KeyStore(_Store):
             return _pem([key], [one.encoded for one in java_pem.chain_of(self._content(of_chain))])
 
 
-def _unused_name(path: str, ending: str) -> str:
-    stem = os.path.splitext(path)[0]
-    return f"{stem}-plain.{ending}" if os.path.lexists(f"{stem}.{ending}") else f"{stem}.{ending}"
+@contextlib.contextmanager
+def _exported(password: str) -> Iterator[None]:
+    os.environ[_PASSWORD_VARIABLE] = password
+    try:
+        yield
+    finally:
+        del os.environ[_PASSWORD_VARIABLE]
 
 
 def _bags_in(printed: str) -> tuple[list[bytes], list[Bag]]:

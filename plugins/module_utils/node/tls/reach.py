@@ -21,13 +21,13 @@ import socket
 import ssl
 import threading
 import time
-from typing import Any
 from urllib.parse import SplitResult, urlsplit
 
 from ...tls.context import CIPHERS_OF_JAVA, NO_AUTHORITY, NO_CHECK_TIME, PARTIAL_CHAIN
 from ..commands.as_service import OutOfReach, Place, run_in
 from ..processes import namespaces
 from .client_ssl import FAILS, MAY_FAIL, STORE_CODE, UNCHECKED, Finding, Trust, read_stores
+from .store_files import OnDisk
 
 ROUTE_CODE, TLS_CODE = "timelock-unreachable", "timelock-tls"
 
@@ -59,7 +59,7 @@ def reach(place: Place, servers: list[str], settings: dict[str, str], connect: b
 
 
 def _probe(place: Place, servers: list[str], settings: dict[str, str], connect: bool) -> dict:
-    read = read_stores(settings, place)
+    read = read_stores(settings, OnDisk(place))
     findings, trust, client = read.findings, read.trust, None
     if trust is not None and any(url.startswith("https:") for url in servers):
         try:
@@ -106,15 +106,26 @@ def _try(server: SplitResult, client: _Client | None) -> Finding | None:
     except _NoRoute as error:
         return Finding(FAILS, ROUTE_CODE, str(error), _OPEN_THE_ROUTE)
     except (OSError, ValueError) as error:
-        do = "Look at the server's log: it may want a client certificate, or another version of TLS."
-        return Finding(MAY_FAIL, TLS_CODE, f"the handshake did not end well ({_describe(error)})", do)
+        return failed_handshake(error)
     return None
+
+
+def failed_handshake(error: Exception) -> Finding:
+    do = "Look at the server's log: it may want a client certificate, or another version of TLS."
+    return Finding(MAY_FAIL, TLS_CODE, f"the handshake did not end well ({_describe(error)})", do)
+
+
+def ping(server: SplitResult) -> bytes:
+    return f"GET {server.path}/leader/ping HTTP/1.1\r\nHost: {server.netloc}\r\nConnection: close\r\n\r\n".encode()
+
+
+def port_of(server: SplitResult) -> int:
+    return server.port or (443 if server.scheme == "https" else 80)
 
 
 def _connected(server: SplitResult) -> socket.socket:
     try:
-        port = server.port or (443 if server.scheme == "https" else 80)
-        return socket.create_connection((server.hostname, port), CONNECT_SECONDS)
+        return socket.create_connection((server.hostname, port_of(server)), CONNECT_SECONDS)
     except (socket.gaierror, ValueError) as error:
         raise _NoRoute(f"the name does not resolve ({_describe(error)})") from None
     except OSError as error:
@@ -131,8 +142,8 @@ class _Client:
     """A TLS client with the service's stores. ``keys`` is None if they are not known."""
 
     def __init__(self, trust: Trust, keys: list[str] | None):
-        self._trust, self._keys = trust, keys
-        self._context = functools.lru_cache(maxsize=None)(functools.partial(_context, b"".join(trust.certificates)))
+        self._trust, self._keys, trusted = trust, keys, b"".join(trust.certificates)
+        self._context = functools.lru_cache(maxsize=None)(functools.partial(client_context, trusted))
         for key in keys or [""]:
             self._context(key)
 
@@ -161,34 +172,37 @@ class _Client:
     def _greet_with(self, key: str, server: SplitResult) -> Finding | None:
         with self._context(key).wrap_socket(_connected(server), server_hostname=server.hostname) as connection:
             is_pinned = connection.getpeercert(binary_form=True) in self._trust.certificates
-            certificate: Any = connection.getpeercert()
-            wrong = _wrong_name(certificate, server.hostname or "") or (None if is_pinned else _wrong_date(certificate))
+            wrong = wrong_certificate(connection.getpeercert() or {}, server, is_pinned)
             if wrong is not None:
                 return wrong
             # In TLS 1.3 the server judges the client's certificate after the client's handshake has ended.
-            request = f"GET {server.path}/leader/ping HTTP/1.1\r\nHost: {server.netloc}\r\nConnection: close\r\n\r\n"
             with contextlib.suppress(ConnectionError, ssl.SSLEOFError):  # its alert may still be there to read
-                connection.sendall(request.encode())
+                connection.sendall(ping(server))
             if not connection.recv(4096):
                 raise ConnectionError("the server closed the connection")
         return None
 
     def _without_authority(self, server: SplitResult) -> Finding:
-        """The client also trusts a list of public authorities. The node's own list will not do: it has private ones."""
-        context = _context(b"", self._keys[0] if self._keys else "")
+        context = client_context(b"", self._keys[0] if self._keys else "")
         context.verify_mode = ssl.CERT_NONE
         try:
             with context.wrap_socket(_connected(server), server_hostname=server.hostname) as connection:
-                is_public = _PUBLIC_POLICY.search(connection.getpeercert(binary_form=True) or b"") is not None
+                return unknown_authority(connection.getpeercert(binary_form=True) or b"", self._trust)
         except ssl.SSLError:  # before TLS 1.3, a server that wants a client certificate
-            return Finding(MAY_FAIL, TLS_CODE, f"{self._trust.lacks}, unless that is a public one", self._trust.do)
-        if is_public:
-            found = "its certificate is of a public authority, which only the client's own list of those can vouch for"
-            return Finding(UNCHECKED, TLS_CODE, found)
-        return Finding(FAILS, TLS_CODE, self._trust.lacks, self._trust.do)
+            return unknown_authority(None, self._trust)
 
 
-def _context(trusted: bytes, key: str) -> ssl.SSLContext:
+def unknown_authority(certificate: bytes | None, trust: Trust) -> Finding:
+    """The client also trusts a list of public authorities. The node's own list will not do: it has private ones."""
+    if certificate is None:
+        return Finding(MAY_FAIL, TLS_CODE, f"{trust.lacks}, unless that is a public one", trust.do)
+    if _PUBLIC_POLICY.search(certificate):
+        found = "its certificate is of a public authority, which only the client's own list of those can vouch for"
+        return Finding(UNCHECKED, TLS_CODE, found)
+    return Finding(FAILS, TLS_CODE, trust.lacks, trust.do)
+
+
+def client_context(trusted: bytes, key: str) -> ssl.SSLContext:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
     # Java trusts any certificate of its store, and does not look at the dates of one.
@@ -203,6 +217,11 @@ def _context(trusted: bytes, key: str) -> ssl.SSLContext:
             file.flush()
             context.load_cert_chain(namespaces.path_of_descriptor(file.fileno()))
     return context
+
+
+def wrong_certificate(certificate: dict, server: SplitResult, is_pinned: bool) -> Finding | None:
+    """What is wrong with one that the trust store vouches for. ``is_pinned``: the store has this very certificate."""
+    return _wrong_name(certificate, server.hostname or "") or (None if is_pinned else _wrong_date(certificate))
 
 
 def _wrong_name(certificate: dict, host: str) -> Finding | None:

@@ -15,6 +15,7 @@ from ..facts import LEFT_ALONE, NOTHING, Course, Node, Service, grouped
 NOT_CHECKED = "not checked: "
 """The prefix of a note that the report repeats among what was not checked."""
 
+_MAY_FAIL = " may not get timestamps: "
 _SAY_SO = "If a proxy or a hook opens the route, say so in timelock_reach_unchecked: it is then not checked."
 
 
@@ -27,13 +28,18 @@ def check_nodes_reach_timelock(service: Service, course: Course) -> list[Refusal
     return [_told(finding, ", ".join(nodes)) for finding, nodes in names.items()]
 
 
+def is_of_reach(note: str) -> bool:
+    """Whether this check has made the ``note``. A pod tries TimeLock only for the plan of step 1."""
+    return note.startswith(f"{NOT_CHECKED}on ") or _MAY_FAIL in note
+
+
 def _told(finding: Finding, nodes: str) -> Refusal | str:
     if finding.weight == UNCHECKED:
         return f"{NOT_CHECKED}on {nodes}, {finding.found}"
     if finding.weight == FAILS:
         do = f"{finding.do} {_SAY_SO}" if finding.code == ROUTE_CODE else finding.do
         return Refusal(finding.code, f"{nodes} would not start: {finding.found}.", do)
-    return f"{nodes} may not get timestamps: {finding.found}. {finding.do}".rstrip(".")
+    return f"{nodes}{_MAY_FAIL}{finding.found}. {finding.do}".rstrip(".")
 
 
 def _findings(node: Node, service: Service) -> list[Finding]:
