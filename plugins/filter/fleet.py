@@ -19,6 +19,7 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 import yaml
+from ansible import context
 from ansible.errors import AnsibleError, AnsibleFilterError
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.parsing.yaml.dumper import AnsibleDumper
@@ -41,7 +42,7 @@ from ..module_utils.run import journal
 from ..module_utils.server import configuration
 from ..plugin_utils.inventory.options import refuse_options, unread
 from ..plugin_utils.inventory.task_variables import as_seen_here
-from ..plugin_utils.output.command_line import command_for, to_type
+from ..plugin_utils.output.command_line import command_for, options_to_add, to_type
 from ..plugin_utils.output.maker import made_by, now
 
 SERVICE_VARIABLES = (
@@ -380,7 +381,10 @@ def _voice(service, hostvars):
 
 def fleet_status(plan):
     """Where every service is now, and what to type."""
-    return status.fleet_status(plan, command_for)
+    told, missing = status.fleet_status(plan, command_for), options_to_add(context.CLIARGS)
+    if missing and any("ansible-playbook " in line for line in told["lines"]):
+        told["lines"].append(f"To each command, add {missing}.")
+    return told
 
 
 def run_document(plan, kind):

@@ -7,7 +7,7 @@ DOCUMENTATION:
   version_added: 0.2.0
   short_description: For the roles only. The command for a playbook of the collection, ready to be pasted
   description:
-    - The command has the inventory, limit and login of this run. It leaves out the values of C(-e).
+    - The command has the options of this run. The line above it names those that may be secret, and are left out.
   positional: purpose
   options:
     _input:

@@ -6,21 +6,32 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import shlex
 from collections.abc import Iterable, Mapping
-from typing import Any
+from typing import Any, NamedTuple
 
 from ansible import constants, context
+from ansible.errors import AnsibleError
+from ansible.parsing.dataloader import DataLoader
+from ansible.parsing.splitter import parse_kv
 
 from ...module_utils.printable import limit_to
 from ..inventory.internal_variables import COLLECTION
+from .public_values import are_public_ssh_options, is_public_variable
 
 NAME = "atlasdb.timelock"
 _PLAYBOOK = re.compile(r"(\w+)\.yml\b(.*)", re.DOTALL)
-_OF_A_PROCEDURE = re.compile(r"timelock_(rename_to|lost|highest_issued|rehearse_rolling|plan_file)=\S*")
-"""The extra variables that belong to one procedure. A printed command has those that it needs."""
+_OF_ONE_PLAYBOOK = (
+    "timelock_rename_to", "timelock_lost", "timelock_highest_issued", "timelock_rehearse_rolling", "timelock_repair",
+    "timelock_release_lock", "timelock_status_file", "timelock_fresh",
+)  # fmt: skip
+"""The extra variables that belong to one playbook. A printed command has those that it needs."""
+_PLAN_FILE = "timelock_plan_file"
+_HELD_TO_NO_PLAN = ("resume", "abort")
+"""These playbooks only read addresses from a plan file. The others would find it stale, or write over it."""
 _ACCESS = {
     "remote_user": ("--user", "DEFAULT_REMOTE_USER"),
     "private_key_file": ("--private-key", "DEFAULT_PRIVATE_KEY_FILE"),
@@ -36,7 +47,25 @@ _ACCESS = {
     "vault_password_files": ("--vault-password-file", None),
     "vault_ids": ("--vault-id", None),
 }
-"""The options for access to hosts and vaults, each with the setting for its default. No option holds a secret."""
+"""The options for access to hosts and vaults, each with the setting for its default."""
+_SSH = ("ssh_common_args", "ssh_extra_args", "scp_extra_args", "sftp_extra_args")
+_TUNING = {
+    **{key: (f"--{key.replace('_', '-')}", None) for key in _SSH},
+    "timeout": ("--timeout", None),
+    "forks": ("--forks", "DEFAULT_FORKS"),
+    "module_path": ("--module-path", None),
+}
+"""Like _ACCESS. These come last, so that playbook and service are near the beginning of a long line."""
+_OF_THIS_PROCESS = re.compile(r"(^|@)/(dev/(fd/|stdin)|proc/)")
+"""A file that ends with the call, such as a shell makes of ``<(pass show vault)``."""
+_BARE = re.compile(r"[\w@%+:,./-]+")
+
+
+class _Options(NamedTuple):
+    """Options of the call: the ``words`` that a command can have, and the names of those ``to_add`` by hand."""
+
+    words: list[str]
+    to_add: list[str]
 
 
 def command_for(do: str) -> str | None:
@@ -46,54 +75,105 @@ def command_for(do: str) -> str | None:
 
 def to_type(playbook: str, purpose: str) -> list[str]:
     """Two lines: one that begins with the ``purpose``, and the command for ``playbook``."""
-    values = command_for(playbook) and any(
-        not (given.startswith("@") or _OF_A_PROCEDURE.fullmatch(given))
-        for given in context.CLIARGS.get("extra_vars") or ()
-    )
-    return [f"{purpose}, type{', with the same -e as before' if values else ''}:", command_for(playbook) or playbook]
+    command, missing = command_for(playbook), options_to_add(context.CLIARGS)
+    return [f"{purpose}, type{f' this, and add {missing}' if command and missing else ''}:", command or playbook]
+
+
+def options_to_add(called: Mapping[str, Any]) -> str:
+    """The options of a call that its commands lack, in words; empty if there are none.
+
+    Their values may be secret, or cannot be written down.
+    """
+    parts = (_options(called, {**_ACCESS, **_TUNING}), _extra_variables(called, (*_OF_ONE_PLAYBOOK, _PLAN_FILE)))
+    names = dict.fromkeys(name for part in parts for name in part.to_add)
+    return f"{', '.join(names)} as before" if names else ""
 
 
 def command_as_called(do: str, called: Mapping[str, Any]) -> str | None:
     """Like ``command_for``, for a run that was ``called`` with these options of ansible-playbook.
 
-    Inventory, limit, login, vaults and files of variables are those of that call. Values that were typed with ``-e``
-    are left out, as they may be secret. The options in ``do`` must be quoted for a shell already.
+    It has that call's options, but for ``options_to_add``. The options in ``do`` must be quoted for a shell already.
     """
     found = _PLAYBOOK.fullmatch(do)
     if not found:
         return None
     name, options = found.groups()
-    words = ["ansible-playbook", *_inventories(called), *_access(called)]
+    words = ["ansible-playbook", *_inventories(called), *_options(called, _ACCESS).words]
     words.append(_playbook(name, called.get("args") or ()))
-    for given in called.get("extra_vars") or ():
-        if given.startswith("@"):
-            words += ["-e", f"@{_short(given[1:])}"]
+    words += _extra_variables(called, _OF_ONE_PLAYBOOK + (() if name in _HELD_TO_NO_PLAN else (_PLAN_FILE,))).words
     if called.get("subset") and "--limit" not in options:
         options = f" {limit_to([called['subset']])}{options}"
-    return shlex.join(words) + options
+    return f"{shlex.join(words)}{options} {shlex.join(_options(called, _TUNING).words)}".rstrip()
 
 
 def command_on(host: str, command: str) -> str:
     """The command line that runs ``command`` on an inventory ``host``."""
     called = context.CLIARGS
-    words = ["ansible", *_inventories(called), *_access(called), host, "-m", "ansible.builtin.raw", "-a", command]
-    return shlex.join(words)
+    options = _options(called, {**_ACCESS, **_TUNING}).words + _extra_variables(called, _OF_ONE_PLAYBOOK).words
+    return shlex.join(["ansible", *_inventories(called), *options, host, "-m", "ansible.builtin.raw", "-a", command])
 
 
 def _inventories(called: Mapping[str, Any]) -> list[str]:
     named = list(called.get("inventory") or ())
-    return [] if named == _as_configured() else [word for inventory in named for word in ("-i", _short(inventory))]
+    return [] if named == _as_configured() else [word for one in named for word in _with_value("-i", _short(one))]
 
 
-def _access(called: Mapping[str, Any]) -> list[str]:
-    words = []
-    for key, (option, setting) in _ACCESS.items():
+def _options(called: Mapping[str, Any], table: Mapping[str, tuple[str, str | None]]) -> _Options:
+    found = _Options([], [])
+    for key, (option, setting) in table.items():
         given = called.get(key)
         if not given or (setting and given == getattr(constants, setting)):
             continue
+        if key == "module_path":
+            given = os.pathsep.join(given)
         for value in given if isinstance(given, (list, tuple)) else [given]:
-            words += [option] if value is True else [option, _short(value)]
-    return words
+            if value is True:
+                found.words.append(option)
+            elif _can_be_repeated(str(value)) and (key not in _SSH or are_public_ssh_options(value)):
+                found.words.extend(_with_value(option, _short(str(value))))
+            else:
+                found.to_add.append(option)
+    return found
+
+
+def _with_value(option: str, value: str) -> list[str]:
+    """Ansible would take a word that begins with a dash for another option."""
+    return [f"{option}={value}"] if value.startswith("-") else [option, value]
+
+
+def _can_be_repeated(value: str) -> bool:
+    return value.isprintable() and not _OF_THIS_PROCESS.search(value)
+
+
+def _extra_variables(called: Mapping[str, Any], without: tuple[str, ...]) -> _Options:
+    """The call's -e in their order, since the last one counts."""
+    found = _Options([], [])
+    for given in filter(None, called.get("extra_vars") or ()):
+        if given.startswith("@") and _can_be_repeated(given):
+            found.words.extend(["-e", f"@{_short(given[1:])}"])
+            continue
+        variables = _variables_in(given)
+        if variables is None:
+            found.to_add.append("-e")
+        for name, value in (variables or {}).items():
+            if name in without:
+                continue
+            if is_public_variable(name, value):
+                is_bare = isinstance(value, str) and _BARE.fullmatch(value)
+                found.words.extend(["-e", f"{name}={value}" if is_bare else json.dumps({name: value})])
+            else:
+                found.to_add.append(f"-e {name}")
+    return found
+
+
+def _variables_in(given: str) -> Mapping[str, Any] | None:
+    """The variables of one -e; None if it has anything else, such as the second word of a password."""
+    try:
+        variables = DataLoader().load(given) if given[0] in "[{" else parse_kv(given)
+    except AnsibleError:
+        return None
+    is_whole = isinstance(variables, Mapping) and "_raw_params" not in variables and given[0] != "@"
+    return variables if is_whole and all(str(name).isidentifier() for name in variables) else None
 
 
 def _as_configured() -> list[str]:
@@ -106,7 +186,7 @@ def _short(path: str) -> str:
     if not os.path.isabs(path):
         return path
     relative = os.path.relpath(path)
-    return path if relative.startswith("..") else relative
+    return path if relative.startswith(("..", "~", "-")) else relative
 
 
 def _playbook(name: str, called: Iterable[str]) -> str:

@@ -5,10 +5,23 @@
 
 from __future__ import annotations
 
+import functools
+import json
+import shlex
+import subprocess
+
 import pytest
-from ansible import constants
+from ansible import constants, context
 from ansible.cli.arguments import option_helpers
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.command_line import command_as_called
+from ansible.cli.playbook import PlaybookCLI
+from ansible.parsing.dataloader import DataLoader
+from ansible.parsing.splitter import parse_kv
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.command_line import (
+    command_as_called,
+    options_to_add,
+    to_type,
+)
+from hypothesis import given, strategies as st
 
 
 @pytest.mark.parametrize(
@@ -75,3 +88,125 @@ def test_a_migrate_yml_beside_the_users_own_playbook_is_not_taken_for_ours(tmp_p
     assert command_as_called("migrate.yml", {"args": (str(tmp_path / "site.yml"),)}).endswith(
         " atlasdb.timelock.migrate"
     )
+
+
+SECRET = "hunter2"
+TEXT = st.text("ab1 -'\"$`\\;&*!#(é", min_size=1, max_size=8)
+PUBLIC_SSH = [
+    "-o ProxyJump=ops@jump:2222", "-oProxyJump=jump", "-C", "-F 'my config' -o PasswordAuthentication=no",
+    '-o ProxyCommand="ssh -W %h:%p -q ops@jump"', "-o 'ProxyCommand ssh -i key jump -W %h:%p'",
+    "-o ProxyCommand='nc -X 5 -x socks:1080 %h %p'", "-o ProxyCommand='ssh jump nc %h %p'",
+]  # fmt: skip
+SECRET_SSH = [
+    f"-o ProxyCommand='sshpass -p {SECRET} ssh -W %h:%p jump'", f"-oSetEnv=A={SECRET}", f"-o 'setenv A={SECRET}'",
+    f"-o ProxyCommand='ncat --proxy-auth a:{SECRET} %h %p'", f"-o ProxyCommand='ssh jump hop {SECRET} %h'",
+    f"-o ProxyCommand='ssh -W %h:%p -oSetEnv=A={SECRET} jump'", f"-J ssh://a:{SECRET}@jump", f"-o 'A {SECRET}",
+    f"-o ProxyCommand='ssh -W %h:%p $(open {SECRET})'",
+]  # fmt: skip
+PUBLIC_VARIABLES = st.fixed_dictionaries(
+    {},
+    optional={
+        "timelock_accept_unproven": TEXT | st.just("two\nlines"),
+        "atlasdb_start_timeout": st.integers(1, 999) | st.just("600"),
+        "timelock_waves": st.lists(st.integers(1, 9) | st.just("50%")),
+        "timelock_side_by_side": st.booleans(),
+        "ansible_user": TEXT,
+        "ansible_ssh_common_args": st.sampled_from(PUBLIC_SSH),
+        "use_bastion": st.just("true"),
+    },
+)
+SECRET_VARIABLES = st.fixed_dictionaries(
+    {},
+    optional={
+        **dict.fromkeys(
+            ("x", "ansible_become_pass", "ansible_password", "timelock_server_keystore_password"), st.just(SECRET)
+        ),
+        "atlasdb_kvs_overrides": st.just({"user": SECRET}),
+        "atlasdb_start_command": st.just(f"start {SECRET}"),
+        "atlasdb_health_url": st.sampled_from([f"http://a:{SECRET}@b/", f"http://b/?k={SECRET}"]),
+        "timelock_server_urls": st.just([f"https://{SECRET}@b"]),
+        "ansible_ssh_extra_args": st.sampled_from(SECRET_SSH),
+    },
+)
+OPTIONS = st.fixed_dictionaries(
+    {},
+    optional={
+        **dict.fromkeys(("--user", "--private-key", "--become-user", "--vault-id", "--limit", "--inventory"), TEXT),
+        **dict.fromkeys(("--vault-password-file", "--module-path", "--connection", "--become-method"), TEXT),
+        **dict.fromkeys(("--forks", "--timeout"), st.integers(1, 99)),
+        **dict.fromkeys(("-b", "-K", "-k"), st.none()),
+        **dict.fromkeys(
+            ("--ssh-common-args", "--ssh-extra-args", "--scp-extra-args", "--sftp-extra-args"),
+            st.sampled_from(PUBLIC_SSH) | st.sampled_from(SECRET_SSH),
+        ),
+    },
+).filter(lambda options: "--" not in options.values())
+
+
+@functools.cache
+def _playbook_cli() -> PlaybookCLI:
+    cli = PlaybookCLI(["ansible-playbook"])
+    cli.init_parser()
+    return cli
+
+
+def parsed(arguments: list[str]) -> dict:
+    """What ansible-playbook makes of its arguments."""
+    cli = _playbook_cli()
+    return vars(cli.post_process_args(cli.parser.parse_args(arguments)))
+
+
+def variables_of(called: dict) -> dict:
+    each = (DataLoader().load(one) if one[:1] == "{" else parse_kv(one) for one in called["extra_vars"])
+    return {name: value for one in each for name, value in one.items()}
+
+
+def as_extra_variables(variables: dict, as_pairs: bool) -> list[str]:
+    is_simple = all(isinstance(value, str) and not set(value) & set("'\"\\\n") for value in variables.values())
+    pairs = " ".join(f"{name}='{value}'" for name, value in variables.items())
+    return ["-e", pairs if as_pairs and is_simple else json.dumps(variables)]
+
+
+@given(OPTIONS, PUBLIC_VARIABLES, PUBLIC_VARIABLES, SECRET_VARIABLES, st.booleans())
+def test_a_shell_gives_ansible_the_options_of_the_call_again_but_for_secrets_which_are_named(
+    options, first, second, secrets, as_pairs
+):
+    arguments = [option if value is None else f"{option}={value}" for option, value in options.items()]
+    arguments += as_extra_variables(first, as_pairs)
+    arguments += as_extra_variables({**second, **secrets, "timelock_lost": "true"}, as_pairs)
+    called = parsed([*arguments, "atlasdb.timelock.reverse"])
+
+    command, to_add = command_as_called("migrate.yml", called), options_to_add(called)
+
+    assert SECRET not in command + to_add and command.isprintable()
+    words = subprocess.run(["/bin/sh", "-c", f"printf '%s\\0' {command}"], capture_output=True, text=True, check=True)
+    again = parsed(words.stdout.split("\0")[1:-1])
+    hidden = [option for option, value in options.items() if value in SECRET_SSH]
+    assert set(to_add.removesuffix(" as before").split(", ")) - {""} == {*hidden, *(f"-e {name}" for name in secrets)}
+    differing = {key for key in called if called[key] != again[key]} - {"extra_vars", "args"}
+    assert differing == {option[2:].replace("-", "_") for option in hidden}
+    public = {name: value for name, value in variables_of(called).items() if name in {**first, **second}}
+    assert variables_of(again) == public
+
+
+@pytest.mark.parametrize(
+    ("options", "to_add"),
+    [
+        (f"-e 'password=my {SECRET}'", "-e"),
+        (f"-e '{{password:{SECRET}}}'", "-e"),
+        ("-e @/dev/fd/63", "-e"),
+        ("--vault-password-file /dev/fd/63 -e pin=1234", "--vault-password-file, -e pin"),
+    ],
+)
+def test_the_line_above_a_command_says_what_to_add_to_it(monkeypatch, options, to_add):
+    monkeypatch.setattr(context, "CLIARGS", parsed([*shlex.split(options), "atlasdb.timelock.migrate"]))
+    assert to_type("status.yml", "To see") == [
+        f"To see, type this, and add {to_add} as before:",
+        "ansible-playbook atlasdb.timelock.status",
+    ]
+
+
+def test_a_plan_file_is_kept_only_for_the_playbooks_that_are_not_held_to_it():
+    called = {"extra_vars": ("timelock_plan_file=plan.json",)}
+    kept = [name for name in ("resume", "abort", "migrate") if "plan.json" in command_as_called(f"{name}.yml", called)]
+    assert kept == ["resume", "abort"]
