@@ -3,14 +3,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What each release offered to its users is offered still.
 
-`offered-VERSION.json` is what `offered` gave for that version.
+`offered-VERSION.json` is what `offered` gave for that version, less what the releases before it had.
 """
 
 from __future__ import annotations
 
 import ast
 import functools
+import itertools
 import json
+import re
 import runpy
 from pathlib import Path
 
@@ -18,10 +20,37 @@ import pytest
 import yaml
 
 ROOT = Path(__file__).parents[2]
-RELEASED = {
-    path.stem.removeprefix("offered-"): json.loads(path.read_text(encoding="utf-8"))
-    for path in sorted(Path(__file__).parent.glob("offered-*.json"))
-}
+_PRIVATE = re.compile(r"short_description: For the roles only\. .*\n *version_added: (?!0\.[1-4]\.0)")
+
+
+def _merged(before: object, news: object) -> object:
+    if isinstance(before, dict) and isinstance(news, dict):
+        return {**before, **{name: _merged(before.get(name), one) for name, one in news.items()}}
+    return [*before, *news] if isinstance(before, list) and isinstance(news, list) else news
+
+
+def _news(before: object, now: object) -> object:
+    if isinstance(before, dict) and isinstance(now, dict):
+        return {name: _news(before.get(name), one) for name, one in now.items() if before.get(name, ...) != one}
+    return [one for one in now if one not in before] if isinstance(before, list) and isinstance(now, list) else now
+
+
+def text_of_news(before: dict, now: dict) -> str:
+    """The file of a release that offers ``now``. What has nothing within it stands on one line."""
+    text = json.dumps(_news(before, json.loads(json.dumps(now))), indent=1)
+    innermost = r'\[[^][{}]*\]|\{\s*"choices":[^{}]*\{\}\s*\}'
+    return re.sub(innermost, lambda part: json.dumps(json.loads(part[0])), text) + "\n"
+
+
+def _released() -> dict:
+    paths = {path.stem.removeprefix("offered-"): path for path in Path(__file__).parent.glob("offered-*.json")}
+    versions = sorted(paths, key=lambda version: [*map(int, version.split("."))])
+    news = (json.loads(paths[version].read_text(encoding="utf-8")) for version in versions)
+    return dict(zip(versions, itertools.accumulate(news, _merged), strict=True))
+
+
+RELEASED = _released()
+"""By version, the oldest first, all that it offered."""
 
 
 @functools.cache
@@ -31,9 +60,9 @@ def offered(root: Path) -> dict:
     documents = {path.stem: _parts(path) for path in (plugins / "doc_fragments").glob("*.py")}
     return {
         "playbooks": _names(root / "playbooks", "yml"),
-        "filters": _names(plugins / "filter", "yml"),
+        "filters": [path.stem for path in _promised(plugins / "filter", "yml")],
         "callbacks": _names(plugins / "callback", "py"),
-        "modules": {path.stem: _module(path, documents) for path in sorted((plugins / "modules").glob("*.py"))},
+        "modules": {path.stem: _module(path, documents) for path in _promised(plugins / "modules", "py")},
         "roles": {path.name: _role(path) for path in sorted((root / "roles").iterdir())},
         "json": _document(plugins / "module_utils/planning/outputs/document.py"),
     }
@@ -41,6 +70,12 @@ def offered(root: Path) -> dict:
 
 def _names(folder: Path, suffix: str) -> list[str]:
     return sorted(path.stem for path in folder.glob(f"*.{suffix}") if path.stem != "__init__")
+
+
+def _promised(folder: Path, suffix: str) -> list[Path]:
+    """All plugins but those for the roles only that are newer than 0.4.0."""
+    texts = {path: path.read_text(encoding="utf-8") for path in sorted(folder.glob(f"*.{suffix}"))}
+    return [path for path, text in texts.items() if not _PRIVATE.search(text)]
 
 
 def _parts(fragment: Path) -> dict:
@@ -122,6 +157,17 @@ def test_every_release_of_the_changelog_has_its_test_data():
     assert set(RELEASED) == versions
     assert {path.stem.removeprefix("left-by-") for path in folder.glob("left-by-*.json")} == versions
     assert {path.name for path in (folder / "as_released").iterdir()} == versions
+
+
+def test_the_file_of_a_release_has_only_what_is_new_and_loses_nothing():
+    before = {"filters": ["a"], "options": {"x": {"choices": None, "required": True}, "y": {"required": False}}}
+    now = {"filters": ["a", "b"], "options": {**before["options"], "x": {"choices": None, "required": False}}}
+    news = json.loads(text_of_news(before, now))
+    assert news == {"filters": ["b"], "options": {"x": {"required": False}}} and _merged(before, news) == now
+
+
+def test_a_plugin_for_the_roles_only_is_promised_only_if_a_release_up_to_0_4_0_had_it():
+    assert {"node_facts", "release_pods"}.intersection(offered(ROOT)["modules"]) == {"node_facts"}
 
 
 def test_what_is_taken_away_is_noticed():

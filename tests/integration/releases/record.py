@@ -26,7 +26,7 @@ from releases.test_left_by_the_release import SERVER_FILE, identity_of, placehol
 from support.fleet import Fleet, dump, fleet, new_lab
 from support.kills import kill_at
 from unit.plugins.module_utils.kubernetes.cluster import Cluster, Run
-from unit.test_offered import offered
+from unit.test_offered import RELEASED, offered, text_of_news
 
 HERE = Path(__file__).parent
 NODES = {
@@ -158,13 +158,15 @@ def main() -> None:
         folder = Path(name)
         folder.chmod(0o755)  # PostgreSQL does not run as root
         data = {
-            playbooks.ROOT / f"tests/unit/offered-{version}.json": offered(playbooks.ROOT),
             HERE / f"server-left-by-{version}.json": server_left(folder),
             HERE / f"workloads-left-by-{version}.json": workloads_left(),
             HERE / f"left-by-{version}.json": services_left(folder),
         }
-    for path, content in data.items():
-        path.write_text(json.dumps(content, indent=1) + "\n")
+    texts = {path: json.dumps(content, indent=1) + "\n" for path, content in data.items()}
+    *_earlier, last = RELEASED.values()
+    texts[playbooks.ROOT / f"tests/unit/offered-{version}.json"] = text_of_news(last, offered(playbooks.ROOT))
+    for path, text in texts.items():
+        path.write_text(text)
         print(path.relative_to(playbooks.ROOT))
 
 
