@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from ..module_utils.procedures.arguments import registered_options, store_host_probes
 from ..module_utils.procedures.handover_step import ARGUMENT_SPEC, handover_step
-from ..module_utils.procedures.table import TASKS
 from ..module_utils.refusal import Refusal
 from ..plugin_utils.actions.operation_action import OperationAction
 from ..plugin_utils.actions.preload import preload
@@ -26,16 +25,16 @@ class ActionModule(OperationAction):
             if not isinstance(task_vars.get("timelock_settings"), dict):
                 do = "Give the option known, or run one of the collection's playbooks."
                 return Refusal("inventory-vars-invalid", "handover_step is called outside a handover.", do).result()
-            options = {**_of_the_role(TASKS[params["step"]].nodes, task_vars), **options}
+            options = {**_of_the_role(task_vars), **options}
         return handover_step(options, self.caller(task_vars))
 
 
-def _of_the_role(whose: str, task_vars: dict) -> dict:
+def _of_the_role(task_vars: dict) -> dict:
     """Results hold no template, so they are read as they are: a template would walk through each of them again."""
     settings, hostvars = task_vars["timelock_settings"], task_vars["hostvars"]
     nodes = [task_vars, *map(hostvars.raw_get, settings["nodes"][1:])]
     others = (hostvars.raw_get(host) for host in task_vars["ansible_play_batch"] if host not in settings["nodes"])
     return {
-        **registered_options(whose, settings, nodes, others),
+        **registered_options(settings, nodes, others),
         "host_looks": store_host_probes(settings, nodes, hostvars),
     }

@@ -240,6 +240,20 @@ services:
     in_the_way:
       description: The C(sessions) and C(locks) of others at PostgreSQL that must go before the nodes are stopped.
       type: dict
+    sides:
+      description: For each node, where it may take timestamps. That is V(embedded), V(timelock:NAMESPACE),
+        V(unknown), or V(held) for a node that is held and proved gone.
+      type: dict
+      version_added: 0.5.0
+    absent:
+      description: The nodes that cannot be reached or written to, and that an unfinished run goes on without.
+      type: list
+      elements: str
+      version_added: 0.5.0
+    nodes_left_out:
+      description: For each node that the run will not start, the C(code), what was C(found), and what to C(do).
+      type: dict
+      version_added: 0.5.0
     nodes_to_stop:
       description: The nodes that are not on TimeLock yet.
       type: list

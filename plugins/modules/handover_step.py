@@ -32,9 +32,9 @@ options:
         RV(timelock_proof) and RV(young).
       invalidate: Proves again that nobody uses the store, and invalidates it at TS
         (M(atlasdb.timelock.timestamp_invalidate)). Returns RV(proofs).
-      read_back: Reads store and TimeLock, and returns RV(handover).
-      restart_first: Waits until the first node takes timestamps from TimeLock. Returns RV(fresh_timestamp) and
-        RV(hooks_undone).
+      read_back: Reads store and TimeLock, and records that nodes may start. Returns RV(handover) and RV(nodes).
+      restart_first: Waits until the first node takes timestamps from TimeLock. Returns RV(fresh_timestamp),
+        RV(hooks_undone), RV(starts), and RV(nodes) or RV(next).
       let_migrate: Records that a client may invalidate the store itself. The conditions are the same as for
         V(invalidate). Returns RV(first_handover).
       migrated: Waits until the client has invalidated the store, and takes timestamps from TimeLock. Returns RV(store)
@@ -59,6 +59,7 @@ options:
       give_up: Invalidates the store in the place of a client that was to do so, and is held again.
       unlock: Releases the lock of a run that rolls back. Returns RV(epoch).
       put_back: Decides how to recover a service after a failed step. Returns RV(way), RV(nodes) and RV(turns_back).
+      let_back: Records that the nodes may start as before. Returns RV(way) and RV(nodes), as V(put_back) does.
       leave: Describes and records the state in which the failed service was left. Returns RV(words), RV(as_it_was) and
         RV(turns_back).
       watch: Waits until the nodes should have served for long enough.
@@ -68,7 +69,7 @@ options:
     description: What is known of the service, from P(atlasdb.timelock.known_so_far#filter).
     type: dict
   staged:
-    description: The result of M(atlasdb.timelock.client_config) for each node that has to stop.
+    description: The result of M(atlasdb.timelock.client_config) for each node.
     type: list
     elements: dict
     version_added: 0.3.0
@@ -77,9 +78,7 @@ options:
     type: list
     elements: dict
   stopped:
-    description:
-      - The result of M(atlasdb.timelock.node_offline) for each node that had to stop, in the plan's order. For
-        O(step=put_back) and O(step=leave), the list covers every node of the service.
+    description: The result of M(atlasdb.timelock.node_offline) for each node, in the plan's order.
     type: list
     elements: dict
   configured:
@@ -87,7 +86,7 @@ options:
     type: list
     elements: dict
   started:
-    description: The results of M(atlasdb.timelock.node_online) from starting each node of this step.
+    description: The results of M(atlasdb.timelock.node_online) from starting each node.
     type: list
     elements: dict
   put_back:
@@ -200,10 +199,26 @@ hooks_undone:
   type: list
   elements: str
 untried:
-  description: The results of the first nodes, if none of them could be started. The others start all the same.
-  returned: for O(step=restart_first)
+  description: The results of the first nodes that have failed. The others start all the same.
+  returned: for O(step=restart_first) and O(step=migrated)
   type: list
   elements: dict
+starts:
+  description: The result of each node that was told to start so far, by its name.
+  returned: for O(step=restart_first) and O(step=migrated)
+  type: dict
+  version_added: 0.5.0
+next:
+  description: The nodes to try next, if none serves yet.
+  returned: for O(step=restart_first) and O(step=migrated)
+  type: list
+  elements: str
+  version_added: 0.5.0
+nodes_down:
+  description: For each node that the run has not brought to serve, its own failure, or why it had to wait.
+  returned: for O(step=leave)
+  type: dict
+  version_added: 0.5.0
 set_to:
   description: The bound that the rollback has set, in decimal digits. Nodes that run may have raised it since.
   returned: for O(step=reverse_raise)
@@ -299,13 +314,14 @@ given_out:
   sample: "5000002"
 way:
   description: How the service is, or was, recovered after a failed step. See
-    RV(atlasdb.timelock.handover_check#module:way).
+    RV(atlasdb.timelock.handover_check#module:way). With V(elsewhere) the nodes stay held since one that cannot be
+    reached may take timestamps from another source, and with V(not_on_record) since the record could not be written.
   returned: for O(step=put_back) and O(step=leave)
   type: str
   sample: back
 nodes:
-  description: The nodes that are put back to their previous state.
-  returned: for O(step=put_back)
+  description: The nodes that may be started next, or put back to their previous state.
+  returned: for each step after which nodes get a file or start
   type: list
   elements: str
 as_it_was:

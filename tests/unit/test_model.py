@@ -14,7 +14,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table 
 
 ROOT = Path(__file__).parents[2]
 MODEL = (ROOT / "docs/model/handover.pml").read_text(encoding="utf-8")
-RENAME = (ROOT / "docs/model/rename.pml").read_text(encoding="utf-8")
+ALL_MODELS = "".join(path.read_text(encoding="utf-8") for path in (ROOT / "docs/model").glob("*.pml"))
 PAGE = (ROOT / "docs/model/README.md").read_text(encoding="utf-8")
 CHECK = ROOT / "tests/tools/checks/model.py"
 STEPS = ROOT / "roles/timelock/tasks"
@@ -42,7 +42,7 @@ def table(heading):
 
 
 def test_every_guard_of_the_model_is_explained_and_is_removed_by_the_check():
-    guards = sorted(set(re.findall(r"\bNO_[A-Z][A-Z_]*\b", MODEL + RENAME)))
+    guards = sorted(set(re.findall(r"\bNO_[A-Z][A-Z_]*\b", ALL_MODELS)))
     assert sorted(table("Each guard")) == guards
     assert sorted(listed("GUARDS")) == guards
 

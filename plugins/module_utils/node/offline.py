@@ -20,6 +20,7 @@ from .commands.command import Command
 from .files import hold, switching
 from .files.epoch import Run
 from .node import Node
+from .processes.port_holders import describe_holders
 from .processes.probe import Look
 from .processes.procfs import Process
 
@@ -298,14 +299,16 @@ def prove(node: Node, store: Endpoints | None, restarts: Restarts | None = None)
     if look.running:
         raise still_running(node, look, seen, "", restarts or Restarts(node), None)
     deadline = time.monotonic() + _PORT_SECONDS
-    while look.listening:
+    while in_doubt := sorted(set(look.listening) - set(node.probe.lost_ports(look))):
         if time.monotonic() > deadline:
-            raise Refusal("port-still-open", f"Something listens on port {_list(look.listening)}.")
+            who = describe_holders(node.probe.port_holders(look))
+            raise Refusal("port-still-open", f"Something listens on port {_list(in_doubt)}{who and ': '}{who}.")
         time.sleep(_LAST_POLL_SECONDS)
         look = node.probe.look(seen)
     unconnected = [_prove_unconnected(node, store, seen)] if store else []
     require_held(node, marker)
-    ports = f", nothing listens on {_list(look.ports)}" if look.ports else ""
+    nobody = "only another program" if look.listening else "nothing"
+    ports = f", {nobody} listens on {_list(look.ports)}" if look.ports else ""
     before = _list([process["pid"] for process in seen["pids"]])
     gone = f"process {before} is gone" if before else "no process was seen"
     return [

@@ -45,7 +45,7 @@ _WHO_CHANGED_IT = "Find who changed the file, usually configuration management, 
 _SEE_LOG = "Fix what the node's log says, on the node or in the inventory."
 _CHECK_COMMAND = "Fix what the node's log says. If it shows no start, correct atlasdb_start_command."
 _MAY_BE_SLOW = f"{_SEE_LOG} If it only starts slowly, raise atlasdb_start_timeout."
-_FREE_THE_PORT = "Another process has that port. See whose it is, and end it or give it another port."
+FREE_THE_PORT = "Another process has that port. See whose it is, and end it or give it another port."
 _MORE_MEMORY = "Give the service more memory (its unit's or container's limit, or the host's), or a smaller heap."
 _SLOW_TO_END = (
     "It was told to end. See in its log why it takes so long, or end it with kill and its number. Once it has ended,"
@@ -351,7 +351,7 @@ class Starting:
             return proof, _Missing("its manager does not see its process", do)
         closed = sorted(set(self._node.service.ports) - set(listening))
         if closed:
-            do = _FREE_THE_PORT if set(closed) & set(seen["listening"]) else _MAY_BE_SLOW
+            do = FREE_THE_PORT if set(closed) & set(seen["listening"]) else _MAY_BE_SLOW
             return proof, _Missing(f"it does not listen on port {', '.join(map(str, closed))}", do)
         proof["health"] = answer
         if answer is not None and not answer["ok"]:
@@ -411,7 +411,7 @@ class Starting:
             do = f"{_SEE_LOG} {offline.PAUSE_IT}"
         rewritten = f" The start has rewritten {paths}." if paths else ""
         do = _MORE_MEMORY if told.ended == OUT_OF_MEMORY else do
-        do = _FREE_THE_PORT if taken else disk.FREE_SPACE if told.is_full else do
+        do = FREE_THE_PORT if taken else disk.FREE_SPACE if told.is_full else do
         raise Refusal(missing.code, f"{found}{rewritten} {said}", do)
 
     def _outlive_login(self, how: launch.Launch, look: Look) -> bool:

@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any, Callable, Iterable, Mapping
 
@@ -53,7 +53,7 @@ WAS_PUT_BACK = "put back"
 
 
 _START_SECONDS = 120.0
-"""A node that still does not serve this long after its start no longer counts as starting."""
+"""For how long a node counts as starting, if its probe does not tell its atlasdb_start_timeout."""
 
 
 @dataclass(frozen=True)
@@ -176,14 +176,20 @@ class Node:
     @property
     def may_be_starting(self) -> bool:
         """Whether its process began a moment ago, and is not yet both connected to something and listening."""
-        young = self.up_for is not None and self.up_for <= _START_SECONDS
-        at_work = self.process.sockets and self.process.listening_anywhere
+        young = self.up_for is not None and self.up_for <= self.probe.get("start_timeout", _START_SECONDS)
+        at_work = (self.process.sockets or self.workload) and self.process.listening_anywhere
         return self.running and young and not at_work and not self.process.suspended
 
     @property
     def serves_unseen(self) -> bool:
         """Whether it serves although its service manager shows no process of it."""
-        return self.process.seen and not self.running and bool(self.process.listening or self.healthy)
+        listening = set(self.process.listening) - set(self.probe.get("process", {}).get("lost_ports") or ())
+        return self.process.seen and not self.running and bool(listening or self.healthy)
+
+    @property
+    def is_held_and_down(self) -> bool:
+        """Whether its hold is intact, and no process of it runs."""
+        return bool(self.probe.get("hold_intact")) and self.process.seen and not self.running
 
     @property
     def runs_old(self) -> bool:
@@ -339,7 +345,9 @@ class Course:
 
     ``stop`` are the nodes to stop, and ``watched`` those of them whose sessions the store must show now.
     ``changes_store`` says whether the run needs rights to change the store. ``held`` and ``down`` say whether nodes may
-    already be held or down. ``turns`` is as in_turns gives it, if the run takes one node at a time.
+    already be held or down. ``turns`` is as in_turns gives it, if the run takes one node at a time. ``left_out``
+    are the nodes that the run will not start, each with the reason. With ``only_back`` one of them cannot be proved
+    gone, so the run can only put the others back.
     """
 
     todo: str
@@ -349,6 +357,8 @@ class Course:
     held: bool
     down: bool
     turns: tuple = ()
+    left_out: Mapping[str, Refusal] = field(default_factory=dict)
+    only_back: bool = False
 
 
 def in_turns(down: list, nodes: list) -> tuple:
@@ -361,7 +371,7 @@ class Service:
     """All that was read of one service.
 
     ``store`` joins the results of timestamp_info and kvs_sessions_info, or has a ``refusal``; it is empty where no
-    configuration said where the store is.
+    configuration said where the store is. ``absent`` names further nodes, which the run goes on without.
     """
 
     name: str
@@ -369,10 +379,22 @@ class Service:
     store: Mapping
     timelock: Timelock
     request: Request
+    absent: tuple = ()
 
     @cached_property
     def record(self) -> Record:
         return Record(self.store.get("record") or {})
+
+    @cached_property
+    def sides_on_record(self) -> Mapping[str, str]:
+        """Where each node may live, as the unfinished run has written down: see sides.py.
+
+        That says nothing once another run has had the lock without writing it anew, as an earlier release does. Nor
+        does it after a failover, which may have lost the last write.
+        """
+        noted, timeline = self.record.get("sides") or {}, (self.store.get("identity") or {}).get("timeline")
+        is_current = noted.get("epoch") == self.record.epoch and noted.get("timeline") == timeline
+        return noted["nodes"] if self.record.unfinished and is_current else {}
 
     @cached_property
     def names(self) -> list:
@@ -380,7 +402,12 @@ class Service:
 
     @property
     def replicas(self) -> int:
-        return sum(node.replicas for node in self.nodes)
+        return sum(node.replicas for node in self.nodes) + len(self.absent)
+
+    @property
+    def quorum(self) -> int:
+        """The number of nodes that must be up before one leads and issues timestamps; all nodes if unknown."""
+        return max(node.config.get("quorum", 1) or self.replicas for node in self.nodes)
 
     @cached_property
     def read(self) -> list:
@@ -395,7 +422,7 @@ class Service:
     @property
     def is_down(self) -> bool:
         """Whether every node was looked at, and none serves."""
-        return all(node.is_down for node in self.nodes)
+        return all(node.is_down and not node.workload.get("ready") for node in self.nodes)
 
     @property
     def config(self) -> Mapping:

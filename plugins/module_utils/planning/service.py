@@ -10,12 +10,27 @@ from types import ModuleType
 from typing import Iterable
 
 from ..refusal import Refusal
+from . import sides
 from .checks import first_start, node_checks, store_checks, timelock_checks, wall_clock_checks
 from .checks.configuration_checks import is_on_another_timelock, lists_of_servers
 from .checks.manual_migration import needed_repair, requested_repair
 from .checks.timestamp_source_checks import find_drift, note_rewritten_at_start
 from .checks.workloads import check_workloads
-from .facts import HELD, MIGRATE, MOVES, NEW, NEW_LIST, REFUSED, REHEARSE, RENAME, REVERSE, Course, Request, Service
+from .facts import (
+    HELD,
+    MIGRATE,
+    MOVES,
+    NEW,
+    NEW_LIST,
+    REFUSED,
+    REHEARSE,
+    RENAME,
+    REVERSE,
+    ROLLING,
+    Course,
+    Request,
+    Service,
+)
 from .node_state import NodeState
 from .procedures import migrate, new_service, rehearsal, rename, rollback as reverse, server_list
 from .sessions import others as other_sessions, visibility as session_visibility
@@ -34,11 +49,11 @@ def procedure_for(request: Request) -> ModuleType:
 def plan_service(service: Service, inventory_refusals: Iterable[Refusal | str]) -> dict:
     """The plan, as a dictionary that holds no secret. ``inventory_refusals`` come from the inventory's checks."""
     procedure = procedure_for(service.request)
-    course = procedure.course(service)
-    findings = [finding for check in (check_workloads, *procedure.CHECKS) for finding in check(service, course)]
+    present, course = sides.without_absent(service, procedure.course)
+    findings = [finding for check in (check_workloads, *procedure.CHECKS) for finding in check(present, course)]
     by_inventory = list(inventory_refusals)
     sound = service.state is not None and not _unsound([*by_inventory, *findings])
-    refusals = _once([*by_inventory, *node_checks.check_nodes_ready(service, course, sound), *findings])
+    refusals = _once([*by_inventory, *node_checks.check_nodes_ready(present, course, sound), *findings])
     if service.request.repair and service.state is not None and not needed_repair(service):
         refusals = []
     notes = [finding for finding in (*by_inventory, *findings) if isinstance(finding, str)]
@@ -48,12 +63,14 @@ def plan_service(service: Service, inventory_refusals: Iterable[Refusal | str]) 
     if todo == NEW:
         notes.append(new_service.NOTE)
     if todo in MOVES:
+        notes += node_checks.note_left_out(course)
         stopped = [node for node in service.nodes if node.name in course.stop]
         notes += node_checks.note_stopped_along(stopped) + node_checks.note_unchecked_includes(stopped)
         notes += node_checks.note_inventory_slips(stopped) + node_checks.note_lost_settings(stopped)
     return {
         **_seen(service),
-        **_run(service, course, todo),
+        **_run(present, course, todo),
+        **_sides(service, present, course),
         **_keys_of_procedure(service),
         **_said(service, refusals, notes),
     }
@@ -126,7 +143,7 @@ def _run(service: Service, course: Course, todo: str) -> dict:
         "nodes_to_stop": list(course.stop),
         "turns": list(course.turns),
         "corrected": corrected,
-        "rehearsal": service.request.rehearsal,
+        "rehearsal": ROLLING if service.request.rehearsal and course.turns else service.request.rehearsal,
         "in_the_way": other_sessions.blocking_sessions(service, course),
         "migration": service.request.migration,
         "repair": needed_repair(service),
@@ -136,8 +153,21 @@ def _run(service: Service, course: Course, todo: str) -> dict:
         "diffs": {
             node.name: (node.facts.get("anew" if node.name in corrected else "planned") or {}).get("diff", "")
             for node in service.nodes
-            if moves or todo == NEW
+            if (moves or todo == NEW) and node.name not in course.left_out
         },
+    }
+
+
+def _sides(service: Service, present: Service, course: Course) -> dict:
+    """Where each node may live, and which ones the run can do without."""
+    return {
+        "sides": sides.sides_now(service),
+        "accounted_for": sides.accounted_for(service),
+        "absent": list(present.absent),
+        "nodes_left_out": {name: why.result() for name, why in course.left_out.items()},
+        "only_back": course.only_back,
+        "is_open": sides.is_open(service),
+        "quorum": sides.quorum_to_go_on(present),
     }
 
 

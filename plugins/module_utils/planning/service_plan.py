@@ -34,6 +34,9 @@ class ServicePlan(NamedTuple):
     renamed: Sequence[str] = ()
     used_servers: Mapping[str, Sequence[str]] = NOTHING
     has_served: bool = True
+    sides: Mapping[str, str] = NOTHING
+    accounted_for: Sequence[str] = ()
+    absent: Sequence[str] = ()
 
     # The store, its record and its clients.
     store: str | None = None
@@ -63,6 +66,10 @@ class ServicePlan(NamedTuple):
     next: Mapping[str, Any] = NOTHING
     migration: str = ""
     nodes_to_stop: Sequence[str] = ()
+    nodes_left_out: Mapping[str, dict[str, Any]] = NOTHING
+    only_back: bool = False
+    is_open: bool = False
+    quorum: int = 1
     start_first: Sequence[str] = ()
     turns: Sequence[Sequence[str]] = ()
     corrected: Sequence[str] = ()

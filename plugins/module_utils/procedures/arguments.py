@@ -9,16 +9,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 
 from ..planning.checks.client_migration import AUTOMATED
-from ..planning.facts import MIGRATE, REHEARSE, RENAME, ROLLING, Node
+from ..planning.facts import HELD, MIGRATE, REHEARSE, RENAME, ROLLING, Node
 from ..planning.node_state import NodeState
 from ..planning.service_plan import ServicePlan
 from ..proofs import age
 from ..refusal import Refusal
 from ..stores.clients.poolers import GROUP as POOLERS
 from ..stores.clients.sessions import HOSTS, STORE
-
-TO_STOP, FIRST, LATER, ALL = "the nodes that stop", "the first to start", "the later ones", "all nodes"
-"""Whose results a step is given."""
 
 OF_COORDINATOR = {
     "lock": "timelock_lock",
@@ -36,19 +33,17 @@ OF_COORDINATOR = {
 """For each option of handover_step, the variable in which the role keeps it."""
 
 
-def registered_options(whose: str, settings: Mapping, nodes: Sequence[Mapping], others: Iterable[Mapping]) -> dict:
+def registered_options(settings: Mapping, nodes: Sequence[Mapping], others: Iterable[Mapping]) -> dict:
     """The options of handover_step, as the role has registered them. ``others`` are the wave's other nodes."""
     coordinator, known, results = nodes[0], known_so_far(settings, nodes), node_results(settings, nodes)
     if ServicePlan.of(known["plan"]).in_the_way.get("sessions"):
         known["logins_in_wave"] = _logins_in(known["kvs"].get("database"), others)
-    of_nodes = {what: (results["all"] if whose == ALL else results)[what] for what in _REGISTERED}
-    started = {FIRST: results["started_first"], LATER: results["started_later"]}.get(whose, results["all"]["started"])
+    stops = dict(zip(ServicePlan.of(known["plan"]).nodes_to_stop, results["stopped"]))
     return {
         **{option: coordinator.get(variable) for option, variable in OF_COORDINATOR.items()},
-        **of_nodes,
+        **results["all"],
+        "stopped": [stops.get(name, stop) for name, stop in zip(settings["nodes"], results["all"]["stopped"])],
         "known": known,
-        "started": started,
-        "sights": results["all"]["sights"],
         "serving": coordinator.get("timelock_serving") or coordinator.get("timelock_serving_first"),
     }
 
@@ -67,6 +62,9 @@ def known_so_far(settings: Mapping, nodes: Sequence[Mapping]) -> dict:
     """
     coordinator = nodes[0]
     planned, lock = _plan(settings, coordinator), coordinator.get("timelock_lock", {})
+    if "document" in lock and lock["document"].get("sides") != (planned.get("record") or {}).get("sides"):
+        # The run whose lock was taken over has gone on since the plan.
+        planned = {**planned, "sides": {}, "accounted_for": []}
     plan = ServicePlan.of(planned)
     probes = [node.get("atlasdb_look", {}) for node in nodes]
     known = {
@@ -77,7 +75,7 @@ def known_so_far(settings: Mapping, nodes: Sequence[Mapping]) -> dict:
         "fenced": plan.todo in (MIGRATE, REHEARSE) and plan.rehearsal != ROLLING and bool(plan.fence),
         "first_nodes": _first_nodes(settings, plan),
         "has_stop_hook": any(facts.get("has_stop_hook") for facts in probes),
-        "kvs": probes[0].get("kvs", {}),
+        "kvs": next((facts["kvs"] for facts in probes if facts.get("kvs")), {}),
         "obeyed_epoch": max((facts.get("probe", {}).get("epoch") or {}).get("epoch", 0) for facts in probes),
         "epoch": lock.get("epoch", 0),
         "idle": (coordinator.get("timelock_intent") or coordinator.get("timelock_given_up") or {}).get("idle"),
@@ -88,8 +86,14 @@ def known_so_far(settings: Mapping, nodes: Sequence[Mapping]) -> dict:
     staged = coordinator.get("timelock_staged", {})
     if "at" in staged and not staged.get("failed"):
         seen = coordinator["timelock_intent"]["document"].get("sessions_seen", [])
-        known.update(_session_rules(settings, plan, seen), down_since=staged["at"])
+        stops = [node.get("atlasdb_offline", {}) for node in nodes]
+        known.update(_session_rules(settings, plan, seen), down_since=staged["at"] + served_for(stops))
     return known
+
+
+def served_for(stops: Sequence[Mapping]) -> float:
+    """For how many seconds after they were told to stop all nodes still served. Only a workload tells that."""
+    return min((stop.get("served_for") or 0.0 for stop in stops), default=0.0)
 
 
 def _plan(settings: Mapping, coordinator: Mapping) -> Mapping:
@@ -111,7 +115,8 @@ def _first_nodes(settings: Mapping, plan: ServicePlan) -> Sequence[str]:
 def _session_rules(settings: Mapping, plan: ServicePlan, seen: Sequence[str]) -> dict:
     """What a probe of the store's sessions can prove, and how long to wait. ``seen`` are the nodes it showed before."""
     # Nodes that an earlier run has started have sessions again, which stay.
-    all_are_down = len(plan.nodes_to_stop) == len(plan.nodes)
+    may_serve = [node for node in plan.absent if plan.is_open and plan.sides.get(node) != HELD]
+    all_are_down = len(plan.nodes_to_stop) + len(plan.absent) == len(plan.nodes) and not may_serve
     all_were_seen = set(plan.nodes_to_stop) <= set(seen)
     # On the store's hosts, a forgotten client at the address of another service counts as that service.
     kind, pooled = settings["view"]["kind"], settings["view"].get("pooler", {}).get("idle")
@@ -138,8 +143,8 @@ def node_results(settings: Mapping, nodes: Sequence[Mapping]) -> dict:
     started = [node.get("atlasdb_online", {}) for node in nodes]
     first = len(_first_nodes(settings, plan))
     # The first nodes skip the task that starts the others, and Ansible registers that in place of their start.
-    serving = coordinator.get("timelock_serving_first")
-    of_all["started"] = [serving] * first + started[first:] if serving and not serving.get("failed") else started
+    firsts = coordinator.get("timelock_serving_first", {}).get("starts", {})
+    of_all["started"] = [firsts.get(name, start) for name, start in zip(settings["nodes"], started)]
     of_all["sights"] = [_serving_state(node) for node in nodes]
     ages = [age(proof["taken"]) for stop in results["stopped"] for proof in stop.get("proofs", [])]
     return {

@@ -10,19 +10,12 @@ from ..bound import ACTIVE
 from ..operations.timestamp_info import timestamp_info
 from .checks.migration import prove_may_migrate_itself, require_within_limit
 from .checks.start_proofs import Evidence
-from .coordinator import (
-    Coordinator,
-    ask_timelock,
-    await_store,
-    lock_arguments,
-    prove_offline,
-    seconds_down,
-    update_record,
-)
+from .coordinator import Coordinator, ask_timelock, await_store, lock_arguments, prove_offline, seconds_down
 from .given import Given
 from .leave_namespace import idle_from_now, read_store_to_watch
-from .migrate import prove_first_serves
+from .migrate import let_start, restart_first
 from .results import FirstStart, MayMigrateItself
+from .standing import taking_part
 
 
 def let_migrate(caller: Coordinator, given: Given) -> MayMigrateItself:
@@ -40,15 +33,18 @@ def let_migrate(caller: Coordinator, given: Given) -> MayMigrateItself:
     found.store = read_store_to_watch(caller, known, fresh)
     found.idle = idle_from_now(fresh, found.store)
     require_within_limit(given.plan, seconds_down(known), known.window_limit)
-    start = prove_may_migrate_itself(given.plan, Evidence.of(known, found, fresh["timelock_proof"]), before)
-    update_record(caller, known, changes={"own_migration": True})
+    plan = given.plan._replace(nodes=taking_part(given, known.nodes))
+    start = prove_may_migrate_itself(plan, Evidence.of(known, found, fresh["timelock_proof"]), before)
+    found.nodes = let_start(caller, given, {"own_migration": True})
     found.first_handover, found.accepted_unproven = start
     return found
 
 
 def migrated(caller: Coordinator, given: Given) -> FirstStart:
     """Wait until the first node serves on TimeLock and has invalidated the store. The invalidation is checked later."""
-    known, first = given.known, prove_first_serves(caller, given)
+    known, first = given.known, restart_first(caller, given)
+    if first.next:
+        return first
     first.store = await_store(caller, known, lambda store: store["state"] != ACTIVE)
     timestamp_info(caller, kvs=known.kvs, await_standbys=True)
     first.fresh_timestamp = ask_timelock(caller, known)["fresh_timestamp"]

@@ -19,9 +19,9 @@ from ..operations.timestamp_info import timestamp_info
 from ..run.journal import EFFECTS
 from ..run.operation import Call, Caller, Result, went_wrong
 from ..stores.interface import STORE_AWAY
-from .checks.migration import proofs_of_nodes
 from .given import Given, Known
 from .results import SomeResult, StepResult
+from .standing import prove_gone
 
 _FIRST_PAUSE_SECONDS, _LAST_PAUSE_SECONDS = 0.5, 2.0
 
@@ -97,11 +97,6 @@ class Coordinator(Caller):
 def prove_offline(caller: Caller, given: Given) -> list[Result]:
     """The proofs that every node is held and gone, and that nobody else has a session. Refuses without them."""
     return prove_gone(given) + prove_alone(caller, given)
-
-
-def prove_gone(given: Given) -> list[Result]:
-    """The proofs that every node is held and gone. Refuses without them."""
-    return proofs_of_nodes(given.plan.nodes_to_stop, given.stopped)
 
 
 def prove_alone(caller: Caller, given: Given) -> list[Result]:

@@ -10,9 +10,10 @@ from typing import Any
 
 from ..operations.kvs_login import kvs_login
 from .checks.migration import are_young
-from .coordinator import Coordinator, prove_gone
+from .coordinator import Coordinator
 from .given import Given, Known
 from .results import NodeProofs
+from .standing import prove_gone, taking_part
 
 
 def gone(caller: Coordinator, given: Given) -> NodeProofs:
@@ -23,7 +24,7 @@ def gone(caller: Coordinator, given: Given) -> NodeProofs:
 
 def shut_out(caller: Coordinator, given: Given) -> None:
     """Cut off any unknown client, with the timestamps in its memory. TS, read next, is above all that it wrote."""
-    proofs = {"nodes": given.plan.nodes_to_stop, "node_proofs": prove_gone(given)}
+    proofs = {"nodes": taking_part(given, given.plan.nodes_to_stop), "node_proofs": prove_gone(given)}
     _set_login(caller, given.known, "disabled", max_proof_age=given.known.max_proof_age, **proofs)
 
 

@@ -10,7 +10,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
+from ..planning.facts import MIGRATE, REVERSE
 from ..planning.service_plan import NOTHING, ServicePlan
+from ..planning.starts import EMBEDDED, timelock_side
 from ..run.operation import Result
 from . import results
 
@@ -46,6 +48,8 @@ class Known(NamedTuple):
     max_proof_age: float
     margin: str
     window_limit: float
+    way: str | None = None
+    """The procedure, by its name in table.py."""
     view: Result = NOTHING
     """Where the store's clients are seen, by the first plan."""
     session_wait: float = 0.0
@@ -57,7 +61,7 @@ class Known(NamedTuple):
     other_clients: Sequence[str] = ()
     reverse_on_failure: bool = False
     first_nodes: Sequence[str] = ()
-    """The nodes that start before the others."""
+    """The nodes that start before the others, if nothing fails."""
     fenced: bool = False
     has_stop_hook: bool = False
     obeyed_epoch: int = 0
@@ -87,8 +91,19 @@ class Known(NamedTuple):
         return self.prepared
 
     @property
-    def later_nodes(self) -> Sequence[str]:
-        return self.plan.nodes[len(self.first_nodes) :]
+    def has_first_node(self) -> bool:
+        """Whether one node must serve before the others start."""
+        return len(self.first_nodes) < len(self.nodes)
+
+    @property
+    def goal(self) -> str:
+        """The side to which the run takes the service."""
+        return EMBEDDED if self.direction == REVERSE or self.plan.rehearsal else timelock_side(self.namespace)
+
+    @property
+    def origin(self) -> str:
+        """The side on which the service was."""
+        return EMBEDDED if self.direction == MIGRATE else timelock_side(self.left_namespace)
 
 
 class Part(NamedTuple):
@@ -97,9 +112,12 @@ class Part(NamedTuple):
     run: Result | None
     stops: bool
     """False if an earlier run has switched the node, which is then neither held nor stopped again."""
+    stages: bool
+    """Whether it gets a new file."""
+    is_accounted_for: bool
+    """Whether the run can go on if the node fails before its start, since the record stands in for its proofs."""
     anew: bool
     """Whether its file is made anew, from a corrected inventory."""
-    starts_first: bool
     has_stop_hook: bool
     """Whether any node of the service has atlasdb_before_stop_tasks."""
     fenced: bool
@@ -123,7 +141,7 @@ class Given(NamedTuple):
     turn: int
     failure: Failure
     let_in: Result
-    # For each node that the step concerns, the result of a task on it.
+    # For each node of the service, the result of a task on it.
     staged: Sequence[Result]
     stopped: Sequence[Result]
     configured: Sequence[Result]
@@ -135,6 +153,7 @@ class Given(NamedTuple):
     # The results of earlier steps. arguments.py has the variable in which the role registers each.
     lock: results.Lock | None
     proved_idle: results.Idle | None
+    idle_so_far: results.Idle
     bound: results.Bound
     forwarded: results.Forwarded
     invalidated: results.Invalidated
@@ -157,6 +176,7 @@ class Given(NamedTuple):
             let_in=options.get("let_in") or {},
             lock=results.Lock.if_succeeded(options.get("lock")),
             proved_idle=results.Idle.if_succeeded(options.get("quiet")),
+            idle_so_far=results.Idle.of(options.get("quiet")),
             bound=results.Bound.of(options.get("read")),
             forwarded=results.Forwarded.of(options.get("forwarded")),
             invalidated=results.Invalidated.of(options.get("invalidated")),
@@ -173,6 +193,10 @@ class Given(NamedTuple):
     @property
     def plan(self) -> ServicePlan:
         return self.known.plan
+
+    def by_node(self, of_nodes: Sequence[Result]) -> dict[str, Result]:
+        """The results of a task by node. They are empty if it has not run."""
+        return {**dict.fromkeys(self.known.nodes, NOTHING), **dict(zip(self.known.nodes, of_nodes))}
 
     @property
     def idle(self) -> results.Idle:

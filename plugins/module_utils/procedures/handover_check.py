@@ -100,7 +100,7 @@ _CHECKS = {
     "uses_bound": _uses_bound,
     "rename_at": lambda plan, params: {"ts": str(start_proofs.rename_at(plan, _fresh(params)))},
     "renamed": lambda plan, params: start_proofs.renamed(
-        plan, _evidence(params), _fresh(params), params["earlier"], params["later"]
+        plan, _evidence(params), plan.nodes, _fresh(params), params["earlier"], params["later"]
     )._asdict(),
     "other_servers": lambda _plan, params: {"other_servers": in_order(params["used"]) != in_order(params["servers"])},
     "one_cluster": lambda _plan, params: migration.require_one_cluster(

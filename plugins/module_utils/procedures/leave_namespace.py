@@ -9,12 +9,14 @@ from __future__ import annotations
 from typing import Any
 
 from ..operations.timestamp_info import timestamp_info
+from ..planning.facts import REVERSE
 from ..run.operation import Result
 from ..timelock.cluster import clocks_ahead, is_idle
 from .checks.migration import are_young
-from .coordinator import Coordinator, ask_timelock, lock_arguments, prove_alone, prove_gone
+from .coordinator import Coordinator, ask_timelock, lock_arguments, prove_alone, update_record
 from .given import Given, Known
 from .results import Idle
+from .standing import first_failure, leave_for_goal, prove_gone, sides_to_record, starts_at_goal
 
 
 def quiet_stop(caller: Coordinator, given: Given) -> Idle:
@@ -23,15 +25,27 @@ def quiet_stop(caller: Coordinator, given: Given) -> Idle:
     The idle period ends here, so that an idle client too is found while the service can still be put back. A
     step that is taken again goes on with the period.
     """
-    known = given.known
+    known, idle = given.known, caller.begin(Idle(nodes=given.idle_so_far.nodes))
     gone = prove_gone(given)
     began = given.proved_idle or _begin_idle_period(caller, known)
-    idle = Idle(written=began.written, proofs=gone + prove_alone(caller, given))
+    idle.written, idle.proofs = began.written, gone + prove_alone(caller, given)
     # A busy client does not cost the whole period.
     idle.left = ask_old_namespace(caller, known, quiet_since=began.left, quiet_seconds=0)
+    idle.nodes = _nodes_to_configure(given)
+    # A rollback gives the nodes their files next. A rename does so after its read back.
+    changes = leave_for_goal(given) if known.direction == REVERSE else sides_to_record(given)
+    update_record(caller, known, changes=changes)
     idle.left = take_last_timestamp(caller, known, idle)
     idle.young = are_young(idle.proofs, known.max_proof_age)
     return idle
+
+
+def _nodes_to_configure(given: Given) -> list[str]:
+    """Refuses if nodes have failed and too few are left, while the service can still be put back."""
+    starts = starts_at_goal(given)
+    if not starts.now and (failure := first_failure(given, ())):
+        raise failure
+    return starts.now
 
 
 def _begin_idle_period(caller: Coordinator, known: Known) -> Idle:

@@ -9,8 +9,9 @@ from __future__ import annotations
 from ..operations.timelock_fast_forward import timelock_fast_forward
 from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_invalidate import timestamp_invalidate
+from ..planning.checks.client_migration import AUTOMATED
 from ..planning.facts import RENAME
-from ..run.operation import Result
+from ..run.operation import Result, went_wrong
 from .checks import migration as checks
 from .coordinator import (
     Coordinator,
@@ -22,8 +23,9 @@ from .coordinator import (
     update_record,
 )
 from .given import Given
-from .leave_namespace import idle_from_now, read_store_to_watch
+from .leave_namespace import idle_from_now, idle_period, read_store_to_watch
 from .results import Bound, FirstStart, Forwarded, HandedOver, Idle, Invalidated, ReadBack, Released
+from .standing import first_failure, leave_for_goal, sides_to_record, starts_at_goal, taking_part, was_told
 
 
 def read(caller: Coordinator, given: Given) -> Bound:
@@ -35,7 +37,8 @@ def read(caller: Coordinator, given: Given) -> Bound:
     checks.require_within_limit(given.plan, seconds_down(known), known.window_limit)
     ts = checks.ts_of(given.plan, bound.store)
     bound.ts, bound.ts_above = str(ts), str(ts + 1)
-    update_record(caller, known, kvs_identity=bound.store["identity"], changes={"numbers": {"bound": bound.ts}})
+    changes = {"numbers": {"bound": bound.ts}, **sides_to_record(given)}
+    update_record(caller, known, kvs_identity=bound.store["identity"], changes=changes)
     return bound
 
 
@@ -69,7 +72,8 @@ def invalidate(caller: Coordinator, given: Given) -> Invalidated:
         caller, kvs=known.kvs, expected_bound=given.bound.ts, repair=plan.repairing == "backup",
         # A service that cannot be put back has no time limit.
         elapsed=seconds_down(known), limit=0 if plan.own_begun else known.window_limit,
-        nodes=plan.nodes, offline_proofs=invalidated.proofs, timelock_proof=given.forwarded.timelock_proof,
+        nodes=taking_part(given, plan.nodes), offline_proofs=invalidated.proofs,
+        timelock_proof=given.forwarded.timelock_proof,
         fresh_timestamp=str(given.forwarded.fresh_timestamp) if by_hand else None,
         accept_unproven=known.accept_unproven, max_proof_age=known.max_proof_age,
     )["accepted_unproven"]  # fmt: skip
@@ -79,8 +83,17 @@ def invalidate(caller: Coordinator, given: Given) -> Invalidated:
 def read_back(caller: Coordinator, given: Given) -> HandedOver:
     """Read back the store and TimeLock. A node needs the resulting ``handover`` to start on TimeLock."""
     found = caller.begin(HandedOver())
-    found.handover = read_back_both(caller, given, found)
+    handover = read_back_both(caller, given, found)
+    # If a client was to migrate itself and has failed, the run has invalidated the store in its place.
+    changes = {"own_migration": False} if given.serving_first.next else {}
+    found.nodes, found.handover = let_start(caller, given, changes), handover
     return found
+
+
+def let_start(caller: Coordinator, given: Given, changes: Result) -> list[str]:
+    """Record that nodes may live at the goal from now on, with further ``changes``. Returns the first to start."""
+    update_record(caller, given.known, changes={**changes, **leave_for_goal(given, is_open=True)})
+    return starts_at_goal(given).now
 
 
 def read_back_both(caller: Coordinator, given: Given, found: ReadBack) -> Result:
@@ -95,38 +108,42 @@ def read_back_both(caller: Coordinator, given: Given, found: ReadBack) -> Result
 
 
 def restart_first(caller: Coordinator, given: Given) -> FirstStart:
-    """Refuse to start the other nodes unless the first one serves, and takes timestamps from TimeLock.
+    """Name the other ``nodes`` once a first one serves, and takes timestamps from TimeLock; or else the ``next`` one.
 
-    What says nothing of the new configuration keeps no other node down, and the last step judges it: ``hooks_undone``,
-    and the results of first nodes that were ``untried``, since they are lost or their disk is full.
+    Refuses if no node serves, and none is left to try. The last step judges the nodes that have failed, and the hooks.
     """
-    is_untried = [start.get("unreachable") or start.get("code") == "config-not-writable" for start in given.started]
-    if given.known.later_nodes and is_untried and all(is_untried):
-        return FirstStart(untried=list(given.started))
-    return prove_first_serves(caller, given)
-
-
-def prove_first_serves(caller: Coordinator, given: Given) -> FirstStart:
-    """Refuse unless the first nodes have started, and their namespace moves by more than this run's own calls."""
-    known, before = given.known, given.read_back
-    checks.require_succeeded(known.first_nodes, given.started)
-    first = caller.begin(FirstStart(hooks_undone=checks.hooks_undone(known.first_nodes, given.started)))
+    known, starts = given.known, starts_at_goal(given)
+    told = {node: start for node, start in given.by_node(given.started).items() if was_told(start)}
+    serving = [node for node, start in told.items() if not went_wrong(start)]
+    first = caller.begin(FirstStart(starts=told, idle=given.serving_first.idle, store=given.read_back.store))
+    first.untried = [start for start in told.values() if went_wrong(start)]
+    first.hooks_undone = checks.hooks_undone(list(told), list(told.values()))
+    if not serving and not starts.now and (failure := first_failure(given, given.started)):
+        raise failure
+    # The run's own calls move the namespace too, and so may a node that has failed.
+    is_later = (given.serving_first.fresh_timestamp or 0) > (given.read_back.fresh_timestamp or 0)
+    before: FirstStart | ReadBack = given.serving_first if is_later else given.read_back
     since = {"fresh_timestamp": before.fresh_timestamp, "leader": before.leader}
-    fresh = ask_timelock(caller, known, moved_since=since)
-    first.fresh_timestamp, first.store = fresh["fresh_timestamp"], before.store
-    checks.require_moved(known.first_nodes[0], fresh["moved"], fresh)
+    fresh = ask_timelock(caller, known, moved_since=since if serving else None)
+    first.fresh_timestamp, first.leader = fresh["fresh_timestamp"], fresh["leader"]
+    if serving:
+        checks.require_moved(serving[0], fresh["moved"], fresh)
+        first.nodes = starts.now
+    else:
+        first.next, first.idle = starts.now, vars(idle_period(known._replace(idle=before.idle), fresh))
     return first
 
 
 def report(caller: Coordinator, given: Given) -> Released:
-    """Require that all other nodes serve too, then record the outcome and release the lock."""
-    first, later = given.serving_first, given.known.later_nodes
-    if first.untried:
-        with caller.as_part_of("restart_first"):
-            checks.require_succeeded(given.known.first_nodes, first.untried)
+    """Require that all nodes serve, then record the outcome and release the lock."""
+    first = given.serving_first
+    with caller.as_part_of("own_migration" if given.known.way == AUTOMATED else "restart_first"):
+        checks.require_succeeded(list(first.starts), list(first.starts.values()))
     with caller.as_part_of("restart_others"):
-        checks.require_succeeded(later, given.started)
-        checks.require_hooks_done([*first.hooks_undone, *checks.hooks_undone(later, given.started)])
+        if failure := first_failure(given, given.started):
+            raise failure
+        undone = [*first.hooks_undone, *checks.hooks_undone(given.known.nodes, given.started)]
+        checks.require_hooks_done(list(dict.fromkeys(undone)))
     return record_end(caller, given, first)
 
 

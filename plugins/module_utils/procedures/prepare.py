@@ -12,16 +12,18 @@ from ..operations.kvs_sessions_info import kvs_sessions_info
 from ..operations.timestamp_trial import timestamp_trial
 from ..planning.checks.client_migration import AUTOMATED
 from ..planning.facts import MIGRATE, NEW_LIST, RENAME, REVERSE
+from ..planning.service_plan import ServicePlan
 from ..run.operation import Result
 from ..stores.clients.sessions import HOSTS
 from ..stores.interface import INVALIDATE, LET_IN, OPEN, RESTORE, SHUT_OUT
-from .checks.migration import proofs_of_nodes, require_planned, require_timelock_above
+from .checks.migration import require_planned, require_timelock_above
 from .checks.rollback import require_same_procedure
 from .coordinator import Coordinator, ask_timelock, update_record
 from .given import Given, Known, Part
 from .leave_namespace import idle_period
 from .results import Intent, Lock, Staged
 from .rolling import prepare_list
+from .standing import proofs_of, sides_to_record, taking_part
 
 
 def lock(caller: Coordinator, given: Given) -> Lock:
@@ -64,7 +66,8 @@ def _prepare_outage(caller: Coordinator, given: Given, intent: Intent) -> None:
     A rehearsal asks TimeLock nothing, and so claims no namespace.
     """
     known, plan = given.known, given.plan
-    intent.document = update_record(caller, known, changes=_intent(known))["document"]
+    sides = sides_to_record(given, (node for turn in plan.turns for node in turn), known.origin)
+    intent.document = update_record(caller, known, changes={**_intent(known), **sides})["document"]
     if known.direction in (MIGRATE, REVERSE):
         _try_the_store(caller, known)
     if plan.rehearsal:
@@ -128,13 +131,18 @@ def _intent(known: Known) -> Result:
 def _part_of(node: str, known: Known) -> Part:
     plan = known.plan
     return Part(
-        run=known.run, stops=node in plan.nodes_to_stop, anew=node in plan.corrected,
-        starts_first=node in known.first_nodes, has_stop_hook=known.has_stop_hook, fenced=known.fenced,
+        run=known.run, stops=node in plan.nodes_to_stop, stages=node in _nodes_to_stage(plan),
+        is_accounted_for=node in plan.accounted_for, anew=node in plan.corrected,
+        has_stop_hook=known.has_stop_hook, fenced=known.fenced,
         watches_store=known.fenced or known.view["kind"] == HOSTS,
     )  # fmt: skip
 
 
+def _nodes_to_stage(plan: ServicePlan) -> list[str]:
+    return [node for node in plan.nodes_to_stop if node not in plan.nodes_left_out]
+
+
 def staged(caller: Coordinator, given: Given) -> Staged:
     """Require that every node has its new file staged. The outage counts from this moment."""
-    proofs_of_nodes(given.plan.nodes_to_stop, given.staged)
+    proofs_of(given, taking_part(given, _nodes_to_stage(given.plan)), given.staged)
     return Staged(at=time.time())

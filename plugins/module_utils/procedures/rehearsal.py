@@ -13,12 +13,14 @@ from ..operations.timestamp_info import timestamp_info
 from ..planning.facts import REHEARSED, ROLLING
 from ..refusal import Refusal
 from ..run.operation import Result
+from .arguments import served_for
 from .checks.migration import proofs_of_nodes
 from .coordinator import Coordinator, seconds_down, update_record
-from .failure.decision import PUT_BACK, decide_by_store
+from .failure.decision import PUT_BACK, decide_by_store, starts_at_origin
 from .given import Given
 from .results import Decision, Released
 from .rolling import require_all_back
+from .standing import sides_to_record
 
 
 def as_before(caller: Coordinator, given: Given) -> Decision:
@@ -33,7 +35,9 @@ def as_before(caller: Coordinator, given: Given) -> Decision:
             f" bound {store['bound']}."
         )
         raise Refusal("bound-moved", found)
-    return Decision(way=PUT_BACK, nodes=list(known.nodes))
+    nodes = starts_at_origin(given).now
+    update_record(caller, known, changes=sides_to_record(given, nodes, known.origin))
+    return Decision(way=PUT_BACK, nodes=nodes)
 
 
 def rehearsal_report(caller: Coordinator, given: Given) -> Released:
@@ -45,14 +49,15 @@ def rehearsal_report(caller: Coordinator, given: Given) -> Released:
         with caller.as_part_of("start_as_before"):
             proofs_of_nodes(known.nodes, given.put_back)
     _require_unchanged(known.nodes, given.put_back)
-    rehearsed = {
-        "at": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()),
-        "run_id": known.run_id,
-        "restart_seconds": round(_slowest(given.stopped) + _slowest(given.put_back), 1),
-        # A migration does not try the hold.
-        "outage_seconds": None if rolling else round(seconds_down(known) - _slowest(given.tried), 1),
-    }
-    end = {"unfinished": False, "outcome": REHEARSED, "rehearsal": None, "rehearsed": rehearsed}
+    end: Result = {"unfinished": False, "outcome": REHEARSED, "rehearsal": None}
+    if len(given.plan.nodes_to_stop) == len(known.nodes):
+        end["rehearsed"] = {
+            "at": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()),
+            "run_id": known.run_id,
+            "restart_seconds": round(_slowest(given.stopped) - served_for(given.stopped) + _slowest(given.put_back), 1),
+            # A migration does not try the hold.
+            "outage_seconds": None if rolling else round(seconds_down(known) - _slowest(given.tried), 1),
+        }
     return Released.of(update_record(caller, known, "released", changes=end))
 
 

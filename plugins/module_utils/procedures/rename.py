@@ -8,11 +8,12 @@ from __future__ import annotations
 
 from ..operations.timestamp_info import timestamp_info
 from .checks.start_proofs import Evidence, rename_at, renamed
-from .coordinator import Coordinator, prove_gone, update_record
+from .coordinator import Coordinator, update_record
 from .given import Given
 from .leave_namespace import ask_old_namespace, highest_issued, take_last_timestamp
-from .migrate import read_back_both
+from .migrate import let_start, read_back_both
 from .results import Bound, HandedOver
+from .standing import prove_gone, taking_part
 
 
 def rename_read(caller: Coordinator, given: Given) -> Bound:
@@ -38,7 +39,8 @@ def rename_read_back(caller: Coordinator, given: Given) -> HandedOver:
     # The store is read again, since the sessions were checked at a later position than the previous read.
     found.store = timestamp_info(caller, kvs=known.kvs)
     evidence = Evidence.of(known, found, given.forwarded.timelock_proof)
-    found.handover, found.accepted_unproven = renamed(
-        given.plan, evidence, found.fresh_timestamp or 0, given.bound.left or {}, later or {}
-    )
+    offline = taking_part(given, known.nodes) if known.outage.all_are_down else None
+    start = renamed(given.plan, evidence, offline, found.fresh_timestamp or 0, given.bound.left or {}, later or {})
+    found.nodes = let_start(caller, given, {})
+    found.handover, found.accepted_unproven = start
     return found

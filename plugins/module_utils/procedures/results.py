@@ -88,8 +88,9 @@ class Invalidated(StepResult):
 
 @dataclass
 class ReadBack(StepResult):
-    """The store and TimeLock, as they were read last before a node starts."""
+    """The store and TimeLock, as they were read last before the first ``nodes`` start."""
 
+    nodes: list[str] = field(default_factory=list)
     store: Result = field(default_factory=dict)
     fresh_timestamp: int | None = None
     leader: str | None = None
@@ -110,6 +111,13 @@ class MayMigrateItself(ReadBack):
 
 @dataclass
 class FirstStart(StepResult):
+    """The ``starts`` so far. If one serves, ``nodes`` are the others to start; if none does, ``next`` are tried."""
+
+    starts: dict[str, Result] = field(default_factory=dict)
+    nodes: list[str] = field(default_factory=list)
+    next: list[str] = field(default_factory=list)
+    leader: str | None = None
+    idle: Result | None = None
     store: Result = field(default_factory=dict)
     fresh_timestamp: int | None = None
     hooks_undone: list[str] = field(default_factory=list)
@@ -124,8 +132,12 @@ class Released(StepResult):
 
 @dataclass
 class Idle(NodeProofs):
-    """That nobody uses the namespace that is ``left``, and that no client has ``written`` to the store."""
+    """That nobody uses the namespace that is ``left``, and that no client has ``written`` to the store.
 
+    ``nodes`` may get their new file.
+    """
+
+    nodes: list[str] = field(default_factory=list)
     left: Result | None = None
     written: Result | None = None
 
@@ -139,6 +151,7 @@ class Restored(StepResult):
 
 @dataclass
 class Raised(StepResult):
+    nodes: list[str] = field(default_factory=list)
     bound: str = ""
     set_to: str = ""
     given_out: str = ""
@@ -175,5 +188,6 @@ class Left(StepResult):
     as_it_was: bool = False
     words: str = ""
     turns_back: bool = False
+    nodes_down: dict[str, str] = field(default_factory=dict)
     serving: None = None
     code: str | None = None

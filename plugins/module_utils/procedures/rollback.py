@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_restore import timestamp_restore
+from ..proofs import require_offline
 from ..run.operation import Result
 from .checks import rollback as checks
 from .checks.migration import are_young, proofs_of_nodes
@@ -15,13 +16,14 @@ from .coordinator import Coordinator, await_store, update_record
 from .given import Given
 from .leave_namespace import ask_old_namespace, highest_issued, take_last_timestamp
 from .results import NodeProofs, Opened, Raised, Released, Restored
+from .standing import first_failure, outcomes, proofs_of, starts_at_goal, taking_part
 
 
 def reverse_restore(caller: Coordinator, given: Given) -> Restored:
-    """Make the bound live above the last timestamp of TimeLock, once every node has its embedded configuration."""
+    """Make the bound live above the last timestamp of TimeLock, once each node has its embedded file or stays held."""
     known, plan = given.known, given.plan
     with caller.as_part_of("reverse_configure"):
-        configured = proofs_of_nodes(plan.nodes_to_stop, given.configured)
+        configured = _prove_configured(caller, given)
     last = take_last_timestamp(caller, known, given.idle)
     at_least = checks.reverse_to(plan, highest_issued(known, last), known.margin)
     restored = caller.begin(Restored(configured=configured, bound=plan.bound))
@@ -31,6 +33,18 @@ def reverse_restore(caller: Coordinator, given: Given) -> Restored:
         made = _restore(caller, given, configured, last, at_least, guarded=True)
         restored.bound, restored.accepted_unproven = made["bound"], made["accepted_unproven"]
     return restored
+
+
+def _prove_configured(caller: Coordinator, given: Given) -> list[Result]:
+    """The proofs of the nodes that have their embedded file. Any other must be proved gone, and may only get that."""
+    known, going = given.known, starts_at_goal(given).now
+    stopped = taking_part(given, given.plan.nodes_to_stop)
+    if not going and (failure := first_failure(given, given.configured)):
+        raise failure
+    if not given.plan.live and not set(stopped) <= set(going):
+        identity = timestamp_info(caller, kvs=known.kvs)["identity"]
+        require_offline(stopped, given.idle.proofs, identity, known.max_proof_age, bool(known.accept_unproven))
+    return proofs_of(given, [node for node in stopped if node in going], given.configured)
 
 
 def reverse_raise(caller: Coordinator, given: Given) -> Raised:
@@ -47,7 +61,7 @@ def reverse_raise(caller: Coordinator, given: Given) -> Raised:
         found.set_to = str(made["bound"])
         _read_back(caller, given, found, was_raised=True)
         found.accepted_unproven = made["accepted_unproven"]
-    found.bound = str(found.store["bound"])
+    found.bound, found.nodes = str(found.store["bound"]), starts_at_goal(given).now
     return found
 
 
@@ -57,9 +71,10 @@ def _restore(
     """Make the bound live, or raise it. ``last`` is TimeLock's last answer, or None if TimeLock is lost."""
     known = given.known
     return timestamp_restore(
-        caller, kvs=known.kvs, at_least=str(at_least), guarded=guarded, raise_only=not guarded, nodes=given.plan.nodes,
-        node_proofs=configured, offline_proofs=given.idle.proofs, timelock_proof=last and last["timelock_proof"],
-        timelock_lost=last is None, accept_unproven=known.accept_unproven, max_proof_age=known.max_proof_age,
+        caller, kvs=known.kvs, at_least=str(at_least), guarded=guarded, raise_only=not guarded,
+        nodes=starts_at_goal(given).now, node_proofs=configured, offline_proofs=given.idle.proofs,
+        timelock_proof=last and last["timelock_proof"], timelock_lost=last is None,
+        accept_unproven=known.accept_unproven, max_proof_age=known.max_proof_age,
     )  # fmt: skip
 
 
@@ -74,7 +89,7 @@ def _read_back(caller: Coordinator, given: Given, found: Raised, was_raised: boo
 def reverse_start_first(caller: Coordinator, given: Given) -> NodeProofs:
     """Require that every node serves, and that they take timestamps from the bound."""
     known = given.known
-    serving = NodeProofs(proofs=proofs_of_nodes(known.nodes, given.started))
+    serving = NodeProofs(proofs=proofs_of_nodes(known.nodes, outcomes(given, given.started)))
     # Nodes that an earlier run has started have already taken their block of timestamps.
     if not given.plan.live:
         # A watchdog may have started them before the bound was read back.

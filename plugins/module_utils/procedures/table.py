@@ -16,10 +16,8 @@ from ..planning.checks.client_migration import AUTOMATED
 from ..planning.facts import MIGRATE, MOVES, NEW_LIST, REHEARSE, RENAME, REVERSE, ROLLING
 from ..planning.service_plan import ServicePlan, service_plans
 from . import automated, fence, first_wave, leave_namespace, migrate, prepare, rehearsal, rename, rollback, rolling
-from .arguments import ALL, FIRST, LATER, TO_STOP
 from .coordinator import Coordinator
 from .failure import steps as failure
-from .failure.decision import FIRST_STARTS
 from .given import Given
 from .results import StepResult
 
@@ -30,8 +28,6 @@ class Task(NamedTuple):
     take: Callable[[Coordinator, Given], StepResult | None]
     effect: str | None = None
     """The only module by which it may change something."""
-    nodes: str = TO_STOP
-    """Whose results of earlier tasks it is given."""
 
 
 class Step(NamedTuple):
@@ -56,26 +52,26 @@ STEPS = {
     "read": Step("Read TS", "Read TS", (Task(migrate.read, _RECORD),)),
     "fast_forward": Step("Fast-forward TimeLock to TS", "Fast-forward", (Task(migrate.fast_forward, _FORWARD),)),
     "invalidate": Step("Invalidate the old timestamp service", "Invalidate", (Task(migrate.invalidate, _INVALIDATE),)),
-    "read_back": Step("Read back", "Read back", (Task(migrate.read_back),)),
+    "read_back": Step("Read back", "Read back", (Task(migrate.read_back, _RECORD),)),
     "restart_first": Step(
-        "Configure, and restart one node", "Restart one", (Task(migrate.restart_first, None, FIRST),)
+        "Configure, and restart one node", "Restart one", (Task(migrate.restart_first),)
     ),
     "own_migration": Step(
         "Configure, restart one node, and see how it has migrated", "Own migration",
-        (Task(automated.let_migrate, _RECORD), Task(automated.migrated, None, FIRST)),
+        (Task(automated.let_migrate, _RECORD), Task(automated.migrated)),
     ),
     "restart_others": Step("Configure and restart the other nodes", "Restart others"),
-    "report": Step("Report", "Report", (Task(migrate.report, _RECORD, LATER),)),
+    "report": Step("Report", "Report", (Task(migrate.report, _RECORD),)),
 
-    "quiet_stop": Step("Hold, stop, prove offline", "Hold and stop", (Task(leave_namespace.quiet_stop),)),
+    "quiet_stop": Step("Hold, stop, prove offline", "Hold and stop", (Task(leave_namespace.quiet_stop, _RECORD),)),
     "reverse_configure": Step("Configure for embedded timestamps", "Configure"),
     "reverse_restore": Step(
         "Make the bound live, above TimeLock", "Restore",
         (Task(rollback.reverse_restore, _RESTORE), Task(rollback.reverse_raise, _RESTORE), Task(fence.let_in, _LOGIN)),
     ),
-    "reverse_start_first": Step("Start the nodes", "Start", (Task(rollback.reverse_start_first, None, FIRST),)),
+    "reverse_start_first": Step("Start the nodes", "Start", (Task(rollback.reverse_start_first),)),
     "reverse_start_others": Step(
-        "See that all nodes serve", "All serve", (Task(rollback.reverse_start_others, None, FIRST),)
+        "See that all nodes serve", "All serve", (Task(rollback.reverse_start_others),)
     ),
     "reverse_report": Step(
         "Open the store, and report", "Open, report",
@@ -85,14 +81,14 @@ STEPS = {
     "rename_read": Step(
         "Take the last timestamp of the old namespace", "Read the last", (Task(rename.rename_read, _RECORD),)
     ),
-    "rename_read_back": Step("Read back", "Read back", (Task(rename.rename_read_back),)),
+    "rename_read_back": Step("Read back", "Read back", (Task(rename.rename_read_back, _RECORD),)),
     "rename_report": Step("Report", "Report"),
 
-    "node_by_node": Step("Restart one node after the other", "Node by node", (Task(rolling.turn, None, ALL),)),
-    "list_report": Step("Report", "Report", (Task(rolling.list_report, _RECORD, ALL),)),
+    "node_by_node": Step("Restart one node after the other", "Node by node", (Task(rolling.turn),)),
+    "list_report": Step("Report", "Report", (Task(rolling.list_report, _RECORD),)),
     "try_hold": Step("Try to start the held nodes", "Try the hold"),
-    "start_as_before": Step("Start the nodes as before", "Start as before", (Task(rehearsal.as_before, None, ALL),)),
-    "rehearsal_report": Step("Report", "Report", (Task(rehearsal.rehearsal_report, _RECORD, ALL),)),
+    "start_as_before": Step("Start the nodes as before", "Start as before", (Task(rehearsal.as_before, _RECORD),)),
+    "rehearsal_report": Step("Report", "Report", (Task(rehearsal.rehearsal_report, _RECORD),)),
 
     "give_up": Step(
         "Give up the start on TimeLock", "Give up",
@@ -100,10 +96,11 @@ STEPS = {
     ),
     "prepare_back": Step("Prepare the rollback", "Prepare rollback"),
     "steady": Step(
-        "See that the nodes stay up", "Stay up", (Task(first_wave.watch), Task(first_wave.steady, None, ALL))
+        "See that the nodes stay up", "Stay up", (Task(first_wave.watch), Task(first_wave.steady))
     ),
     PUT_BACK: Step(
-        "Put back", "Put back", (Task(failure.put_back, _RESTORE, ALL), Task(failure.leave, _RECORD, ALL))
+        "Put back", "Put back",
+        (Task(failure.put_back, _RESTORE), Task(failure.let_back, _RECORD), Task(failure.leave, _RECORD)),
     ),
 }  # fmt: skip
 """The steps by the name that the journal has for them."""
@@ -113,9 +110,6 @@ TASKS = {task.take.__name__: task for step in STEPS.values() for task in step.ta
 SHORT = {name: step.short for name, step in STEPS.items()}
 
 STOPS = ("stop", "quiet_stop")
-
-STARTS = (*FIRST_STARTS, "reverse_start_first", "start_as_before")
-"""The steps that end an outage."""
 
 AUTOMATIC_ROLLBACK = "turn back"
 """The rollback that a migration takes by itself, if its first node does not come to serve."""

@@ -74,6 +74,7 @@ OF_A_STEP = {
     "give_up": WAITS["timestamp_invalidate"],
     "unlock": WAITS["handover_record"],
     "put_back": WAITS["timestamp_info"],
+    "let_back": WAITS["handover_record"],
     "leave": WAITS["handover_record"],
     "watch": ("the nodes to have served for long enough", ("timelock_steady_seconds",)),
     "steady": ("a check of what the nodes have said", ()),

@@ -29,6 +29,7 @@
   atlasdb.timelock.node_online: *options
   register: atlasdb_online
   ignore_unreachable: true
+  ignore_errors: "{{ atlasdb_is_judged }}"
 
 - name: Do what the service wants done after it has started
   ansible.builtin.include_tasks: after_start.yml
@@ -36,4 +37,5 @@
     atlasdb_start: atlasdb_online
   when:
     - atlasdb_after_start_tasks | length > 0
+    - atlasdb_online is not failed
     - atlasdb_online.proof is defined

@@ -198,10 +198,10 @@ argument_specs:
         type: bool
         default: true
         description:
-          - Whether a migration rolls back by itself if its first node does not come to serve on TimeLock, or if
-            TimeLock goes away before that start. A rename likewise returns to the old namespace. The service then
+          - Whether a migration rolls back by itself if no node that it tries comes to serve on TimeLock, or if
+            TimeLock goes away before a start. A rename likewise returns to the old namespace. The service then
             serves as before, and the run fails.
-          - With V(false) the other nodes stay held until the next run.
+          - With V(false) the nodes that were not tried stay held until the next run.
       timelock_start_together:
         type: bool
         default: false

@@ -65,16 +65,10 @@
   run_once: "{{ timelock_is_for_one }}"
   when: timelock_takes_part
 
-- name: After a failure, put the service back or leave it held
-  ansible.builtin.include_tasks: failure/decide.yml
-  vars: {timelock_step: put_back}
+- name: After a failure, put the service back, roll it back, or leave it held
+  ansible.builtin.include_tasks: failure/recover.yml
   run_once: "{{ timelock_is_alone and not timelock_has_failed }}"
-  when: [timelock_has_failed, timelock_awaits_put_back]
-
-- name: Roll back if no node has come to serve on TimeLock
-  ansible.builtin.include_tasks: failure/roll_back.yml
-  run_once: "{{ timelock_is_alone and not timelock_has_failed }}"
-  when: [timelock_has_failed, timelock_rolls_back]
+  when: timelock_has_failed
 
 - name: See that the first wave stays up
   ansible.builtin.include_tasks: steps/first_wave.yml

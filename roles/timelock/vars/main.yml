@@ -89,15 +89,21 @@ timelock_is_for_one: "{{ timelock_is_alone and not timelock_needs_all }}"
 timelock_awaits_put_back: >-
   {{ timelock_has_failed and timelock_coordinator in ansible_play_hosts
      and timelock_of_coordinator.timelock_left | default(none) is falsy }}
-timelock_rolls_back: "{{ timelock_of_coordinator.timelock_left.turns_back | default(false) }}"
 timelock_opens_second_wave: >-
   {{ timelock_goes_on and not timelock_has_turned | default(false) and timelock_steady_seconds | float > 0
      and hostvars['localhost'].timelock_sizes | length > 1
      and timelock_coordinator in hostvars['localhost'].timelock_order[:hostvars['localhost'].timelock_sizes[0]] }}
-# The proof that store and TimeLock were read back. Without it a node refuses to start on TimeLock.
+
+# The coordinator's steps name the nodes that may start: see module_utils/planning/starts.py.
+timelock_starts_first: "{{ inventory_hostname in timelock_of_coordinator.timelock_read_back.nodes | default([]) }}"
+timelock_next_nodes: "{{ timelock_of_coordinator.timelock_serving_first.next | default([]) }}"
+# The proof that store and TimeLock were read back, without which a node refuses its new file. A client that is to
+# migrate itself gets the proofs that an invalidation would require. In a rollback the node has its file already.
 timelock_handover: >-
-  {{ (timelock_of_coordinator.timelock_handed_over | default(timelock_of_coordinator.timelock_read_back)).handover
-     | default({}) }}
+  {{ timelock_part.run if timelock_settings.direction == 'reverse'
+     else timelock_of_coordinator.timelock_handed_over.handover
+       | default(timelock_of_coordinator.timelock_read_back.handover)
+       | default(timelock_of_coordinator.timelock_read_back.first_handover) | default({}) }}
 
 # The nodes divide the store's hosts among them, to look at them in parallel.
 timelock_store_look:

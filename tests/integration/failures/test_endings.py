@@ -111,12 +111,12 @@ def test_a_node_that_starts_on_no_configuration_costs_one_node(lab, tmp_path):
         failed_starts.break_start(bad)
         run = services.play("migrate.yml")
         assert f"{service.name} is up on 2 of 3 nodes." in screen(run) and "127" in screen(run), run.tail
-        assert [(node.mode(), node.health()) for node in others] == [("leader", None)] * 2
+        assert [(node.mode(), node.health()) for node in others] == [("timelock", None)] * 2
         failed_starts.mend(bad)
         untouched = [node.process() for node in others]
         follow(services, run)
         assert [node.process() for node in others] == untouched
-        services.assert_as_before()
+        services.assert_migrated()
 
 
 @pytest.mark.long("faults")
@@ -162,17 +162,19 @@ def test_once_a_node_may_have_been_on_a_timelock_that_is_gone_the_run_names_both
 
 
 @pytest.mark.long("faults")
-def test_a_rename_whose_first_node_does_not_start_comes_back_by_itself(lab, tmp_path):
+def test_a_rename_whose_nodes_do_not_start_comes_back_by_itself(lab, tmp_path):
     with fleet(lab, tmp_path, 2) as services:
         (service,) = services.services
         services.set(**QUICK)
         services.migrate()
-        failed_starts.fail(service.nodes[0], f"new-{service.name}")
+        for node in service.nodes:
+            failed_starts.fail(node, f"new-{service.name}")
         run = services.play("rename_namespace.yml", "-e", f"timelock_rename_to=new-{service.name}")
         assert f"{service.name} is up. It is not renamed: the run has taken it back." in screen(run), run.tail
         assert not any("new-" in node.config_path.read_text() for node in service.nodes)
         services.assert_migrated()
-        failed_starts.mend(service.nodes[0])
+        for node in service.nodes:
+            failed_starts.mend(node)
         follow(services, run)
         assert all("new-" in node.config_path.read_text() for node in service.nodes)
         services.assert_migrated()

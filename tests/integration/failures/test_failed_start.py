@@ -55,10 +55,9 @@ def test_in_one_wave_each_failed_start_ends_with_its_service_up_and_the_next_run
 
         write(hanging=True)
         for service, (_migration, fault) in zip(services.services, cases, strict=True):
-            node = service.nodes[fault == SECOND]
             if fault == HANGS:
-                failed_starts.hang(node, tmp_path / service.name)
-            else:
+                failed_starts.hang(service.nodes[0], tmp_path / service.name)
+            for node in {AT_ONCE: service.nodes, SECOND: service.nodes[1:]}.get(fault, ()):
                 failed_starts.fail(node)
 
         run = services.play("migrate.yml")
@@ -67,9 +66,10 @@ def test_in_one_wave_each_failed_start_ends_with_its_service_up_and_the_next_run
         for service, (_migration, fault) in zip(services.services, cases, strict=True):
             first, cause, left = _lines_of(run, service)
             assert (failed_starts.CAUSE in cause) == (fault != HANGS), run.tail
-            if fault == SECOND:
+            if fault != AT_ONCE:
                 assert first.startswith("failed, and is up on 1 of 2 nodes"), run.tail
-                assert [node.mode() for node in service.nodes] == ["timelock", None]
+                assert [node.health() is None for node in service.nodes] == [fault == SECOND, fault == HANGS]
+                assert service.nodes[fault == HANGS].mode() == "timelock"
                 assert services.store(service)[0] == INVALIDATED
             else:
                 assert first.startswith("failed, and is up,") and "serves as before" in left, run.tail
@@ -113,9 +113,10 @@ def test_without_the_way_back_a_corrected_inventory_gives_the_switched_node_the_
         silent.bind(("127.0.0.1", 0))
         dead, right = f"http://127.0.0.1:{silent.getsockname()[1]}", list(lab.settings.timelock_urls)
         wrong_store = shutil.copy(lab.layout.trust_store, tmp_path / f"wrong-{lab.layout.trust_store.name}")
-        (service,), (first, _second) = services.services, services.nodes
+        (service,), (first, second) = services.services, services.nodes
         files = {node: (node.config_path.read_bytes(), node.runtime_path.read_bytes()) for node in services.nodes}
         failed_starts.fail(first, "wrong-")
+        failed_starts.fail(second, "wrong-")
         services.set(timelock_reverse_on_failure=False, timelock_server_urls=[*right, dead])
         wrong = {"timelock_client_ssl": {"trustStorePath": str(wrong_store)}}
 

@@ -201,7 +201,7 @@ def test_nothing_is_written_after_what_was_noticed_after_the_invalidation(story,
     _step, code = LEFT_HELD[name]
     expected = dict(story.noticed[name])
     assert expected["fast-forwards"]
-    if code in ("node-unhealthy", "node-not-on-timelock"):
+    if code == "node-not-on-timelock":
         path = f"{story.faults.service(name).nodes[0].name}/var/conf/install.yml"
         beside = path.replace("install.yml", ".install.yml.timelock-")
         staged, heritage = (expected["files"][f"{beside}{name}"] for name in ("staged", "heritage"))
@@ -209,8 +209,10 @@ def test_nothing_is_written_after_what_was_noticed_after_the_invalidation(story,
     assert story.left[name] == expected
 
 
-def test_the_verdict_names_the_first_node_where_it_does_not_serve(story):
+@pytest.mark.refuses("node-unhealthy")
+def test_the_verdict_names_the_first_node_where_it_does_not_serve_and_the_next_one_serves(story):
     service = story.faults.service("occupied_port")
+    assert story.modes[service.nodes[1].name] == "timelock", story.first.tail
     said = f"{service.name}: in step 'restart_first': node-unhealthy: {service.nodes[0].name}: "
     assert any(line.startswith(said) for line in story.first.verdict), story.first.verdict
 

@@ -357,7 +357,7 @@ GUARDS = {
     "no_process_like_them_may_be_there": Guard(
         "node/processes/probe.py", " | self._alike(remembered, everything)", OWNERSHIP, "",
     ),
-    "nobody_may_listen_on_the_ports": Guard("node/offline.py", "while look.listening:", SWITCHING, "while False:"),
+    "nobody_may_listen_on_the_ports": Guard("node/offline.py", "set(look.listening) - ", SWITCHING, "set() - "),
     "no_process_of_the_host_may_be_connected_to_the_store": Guard(
         "node/offline.py", "while left:", SWITCHING, "while False:",
     ),
@@ -538,15 +538,28 @@ GUARDS = {
         "procedures/prepare.py", "require_same_procedure(given.lock.document if given.lock else {}, known.direction)",
         STEPS, "pass",
     ),
-    "the_intent_is_on_record": Guard("procedures/prepare.py", "changes=_intent(known)", STEPS, "changes={}"),
+    "no_node_starts_beside_one_on_another_side": Guard(
+        "planning/starts.py", "node.side not in (HELD, self.side)", f"{PLAN}/test_starts.py",
+    ),
+    "an_absent_node_is_accounted_for": Guard(
+        "procedures/standing.py", "plan.only_back or node not in plan.accounted_for", STEPS,
+    ),
+    "the_sides_on_record_are_current": Guard("planning/facts.py", " and is_current", f"{PLAN}/test_sides.py", ""),
+    "leave_to_start_is_on_record": Guard("procedures/migrate.py", ", **leave_for_goal(given, is_open=True)", STEPS, ""),
+    "leave_to_go_back_is_on_record": Guard(
+        "procedures/failure/steps.py", "given.bound.ts or given.idle_so_far.nodes or ", STEPS, "False and ",
+    ),
+    "a_node_that_stays_held_is_proved_gone": Guard("procedures/rollback.py", "not set(stopped) <= set(going)", STEPS),
+    "the_intent_is_on_record": Guard("procedures/prepare.py", "**_intent(known), ", STEPS, ""),
     "a_rehearsal_asks_timelock_nothing": Guard("procedures/prepare.py", "if plan.rehearsal:", STEPS, "if False:"),
     "every_node_is_proved_gone": Guard(
-        "procedures/coordinator.py", "proofs_of_nodes(given.plan.nodes_to_stop, given.stopped)", STEPS, "[]",
+        "procedures/standing.py", "proofs_of(given, taking_part(given, plan.nodes_to_stop), given.stopped)", STEPS,
+        "[]",
     ),
     "ts_is_read_when_nobody_uses_the_store": Guard(
         "procedures/migrate.py", "bound.proofs = prove_offline(caller, given)", STEPS, "pass",
     ),
-    "ts_is_on_record": Guard("procedures/migrate.py", '{"numbers": {"bound": bound.ts}}', STEPS, "{}"),
+    "ts_is_on_record": Guard("procedures/migrate.py", '"numbers": {"bound": bound.ts}, ', STEPS, ""),
     "the_sessions_are_checked_again_before_the_invalidation": Guard(
         "procedures/migrate.py", "(proofs=prove_offline(caller, given))", STEPS, "(proofs=given.bound.proofs)",
     ),
@@ -558,13 +571,13 @@ GUARDS = {
         "procedures/checks/migration.py", 'later_identity(expected["identity"], store["identity"])', STEPS, "pass",
     ),
     "the_first_node_takes_timestamps_before_the_others_start": Guard(
-        "procedures/migrate.py", 'checks.require_moved(known.first_nodes[0], fresh["moved"], fresh)', STEPS, "pass",
+        "procedures/migrate.py", 'checks.require_moved(serving[0], fresh["moved"], fresh)', STEPS, "pass",
     ),
     "a_client_that_migrates_itself_needs_the_proofs_of_an_invalidation": Guard(
         "procedures/automated.py", "prove_offline(caller, given)", STEPS, "given.bound.proofs",
     ),
     "a_client_that_migrates_itself_is_on_record_first": Guard(
-        "procedures/automated.py", 'update_record(caller, known, changes={"own_migration": True})', STEPS, "pass",
+        "procedures/automated.py", '{"own_migration": True}', STEPS, "{}",
     ),
     "a_namespace_is_left_when_nobody_has_a_session": Guard(
         "procedures/leave_namespace.py", "gone + prove_alone(caller, given)", STEPS, "gone",

@@ -459,6 +459,105 @@ def test_a_rehearsal_finds_a_start_that_writes_the_file(world):
     assert_refuses(run, "rehearsal_report", "config-rewritten")
 
 
+# One bad node
+
+LOST, NO_ROOM = {"unreachable": True}, Refusal("config-not-writable", "The disk is full.").result()
+OVERWRITTEN = Refusal("hold-impossible", "Its hold was rewritten.").result()
+HANGS = Refusal("node-unhealthy", "It hangs.").result()
+
+
+def sides(world) -> list[str]:
+    return [world.store()["record"]["sides"]["nodes"][node] for node in NODES]
+
+
+def without_the_second(run: Run, side: str) -> Run:
+    """As the plan has it if that node cannot be reached, and the record says that it may live on ``side``."""
+    why = Refusal("node-unreachable", "n2 cannot be reached.").result()
+    run.plan.update(absent=NODES[1:], nodes_to_stop=NODES[:1], nodes_left_out={"n2": why}, sides={"n2": side})
+    run.plan.update(accounted_for=NODES[1:] if side == "held" else [], embedded=NODES[:1])
+    run.results.update(staged={}, stopped={})
+    return run
+
+
+@pytest.mark.parametrize(
+    ("way", "step", "before", "side"),
+    [
+        ("migrate", "read_back", "held", "timelock:orders"),
+        ("automated", "let_migrate", "held", "timelock:orders"),
+        ("rename", "rename_read_back", "held", "timelock:renamed"),
+        ("reverse", "quiet_stop", "unknown", "embedded"),
+        ("rehearse", "as_before", "held", "embedded"),
+    ],
+)
+def test_the_record_says_where_nodes_may_live_before_any_is_named_to_start(world, way, step, before, side):
+    run = begun(world, way, step)
+    assert sides(world) == [before] * 2
+    assert run.take(step)["nodes"] and sides(world) == [side] * 2
+
+
+@pytest.mark.parametrize("has_lock", [True, False])
+def test_no_node_is_put_back_while_the_record_says_that_it_is_held(world, has_lock):
+    run = begun(world, "migrate", "invalidate")
+    run.take("put_back", failure={"step": "invalidate"})
+    if not has_lock:
+        take(open_store(world.kvs), "another", run.guard.run_id)
+    expected = (NODES, ["embedded"] * 2) if has_lock else ([], ["held"] * 2)
+    assert (run.take("let_back")["nodes"], sides(world)) == expected
+
+
+@pytest.mark.parametrize(("first", "then"), [(LOST, ["n2"]), (NO_ROOM, ["n2"]), (HANGS, ["n2"]), (OVERWRITTEN, [])])
+def test_the_next_node_is_the_first_unless_the_one_that_failed_may_run_as_before(world, first, then):
+    assert begun(world, "migrate", "restart_first").take("restart_first", started=[first]).get("next", []) == then
+
+
+def test_timestamps_that_a_failed_node_has_taken_do_not_prove_the_next_one(world):
+    run = begun(world, "migrate", "restart_first")
+    run.take("restart_first", started=[HANGS])
+    assert_refuses(run, "restart_first", "node-not-on-timelock", started=[HANGS, {"changed": True}])
+
+
+def test_a_node_that_was_told_to_start_is_not_held_on_record_though_it_has_not_answered(world):
+    begun(world, "migrate", "restart_first").take("unlock", started=[LOST, {"skipped": True}])
+    assert sides(world) == ["timelock:orders", "held"]
+
+
+@pytest.mark.parametrize(("side", "code"), [("held", None), ("embedded", "node-unreachable")])
+def test_a_migration_goes_on_without_a_node_only_if_the_record_accounts_for_it(world, side, code):
+    run = without_the_second(Run(world, "migrate"), side).until("gone")
+    assert run.take("read").get("code") == code
+
+
+@pytest.mark.parametrize(("side", "nodes"), [("held", ["n1"]), ("embedded", ["n1"]), ("timelock:orders", [])])
+def test_the_others_are_put_back_only_if_that_node_cannot_live_on_the_other_side(world, side, nodes):
+    run = without_the_second(Run(world, "migrate"), side).until("gone")
+    chosen = run.take("put_back", failure={"step": "stop"})
+    assert (chosen["way"], chosen["nodes"]) == ("back" if nodes else "elsewhere", nodes)
+
+
+@pytest.mark.parametrize(("stop", "code"), [(NO_ROOM, None), (LOST, None), (OVERWRITTEN, "hold-impossible")])
+def test_a_node_that_is_gone_on_record_may_fail_its_next_stop_for_a_cause_of_its_own(world, stop, code):
+    run = begun(world, "migrate", "read")
+    run.plan["accounted_for"], run.results["stopped"] = NODES, stop
+    assert run.take("read").get("code") == code
+
+
+@pytest.mark.parametrize(("quorum", "state"), [(1, "live"), (2, "invalidated")])
+def test_a_rollback_goes_on_without_a_node_that_has_not_got_its_file_if_the_others_elect_a_leader(world, quorum, state):
+    run = begun(world, "reverse", "reverse_restore")
+    run.plan["quorum"], run.results["configured"] = quorum, NO_ROOM
+    run.take("reverse_restore")
+    assert ("live" if world.store()["guarded"] else world.store()["state"]) == state
+    if state == "live":
+        assert run.take("reverse_raise")["nodes"] == ["n1"]
+
+
+def test_it_wants_the_proofs_of_that_node_all_the_same(world):
+    run = begun(world, "reverse", "reverse_restore")
+    run.results["configured"] = NO_ROOM
+    run.given["quiet"]["proofs"] = [one for one in run.given["quiet"]["proofs"] if one.get("node") != "n2"]
+    assert_refuses(run, "reverse_restore", "proof-missing")
+
+
 # After a failure
 
 

@@ -105,7 +105,8 @@ def test_with_one_fork_a_quorum_starts_after_a_rehearsal_and_after_a_failed_star
         services.set(**PATIENT)
         rehearsal = services.play("rehearse.yml", *ONE_FORK)
         assert rehearsal.ok, rehearsal.tail
-        failed_starts.fail(services.nodes[0])
+        for node in services.nodes[:2]:
+            failed_starts.fail(node)
         run = services.play("migrate.yml", *ONE_FORK)
         assert "the run has rolled back" in run.output and failed_starts.CAUSE in "\n".join(run.last_screen), run.tail
         services.assert_as_before()

@@ -6,8 +6,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import shlex
+import subprocess
+import sys
+from collections.abc import Iterator
 from pathlib import Path
 
 from lab.service import Node
@@ -49,6 +53,19 @@ def die(node: Node) -> None:
     node.kill()
     with node.log_path.open("a") as log:
         log.write(f"ERROR {CAUSE}\n")
+
+
+@contextlib.contextmanager
+def listener(port: int, *arguments: object, address: str = "127.0.0.1") -> Iterator[subprocess.Popen]:
+    """Another program that has the port. With a node's configuration among its `arguments` it may be a copy of it."""
+    program = f"import socket, time; held = socket.create_server(({address!r}, {port})); print(); time.sleep(3600)"
+    command = [sys.executable, "-uc", program, *map(str, arguments)]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, cwd="/") as process:
+        try:
+            process.stdout.readline()
+            yield process
+        finally:
+            process.kill()
 
 
 def copy_over_configuration(node: Node) -> None:

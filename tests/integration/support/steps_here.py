@@ -51,6 +51,7 @@ KEPT_AS = {
     "reverse_start_first": "serving", "reverse_start_others": "serving", "put_back": "chosen",
 }  # fmt: skip
 """The option by which later steps get what a step has seen."""
+BEFORE_THE_START = ("read_back", "rename_read_back", "let_migrate", "reverse_raise", "as_before")
 
 
 class World:
@@ -173,7 +174,8 @@ class Run(Caller):
         self.plan = {
             **{key: store[key] for key in ("bound", "backup", "identity", "corroboration", "record")},
             "todo": direction, "store": store["state"], "namespace": new, "nodes": NODES, "nodes_to_stop": NODES,
-            "turns": [NODES[:1], NODES[1:]], "rehearsal": "whole" if way == "rehearse" else None,
+            "turns": [NODES[:1], NODES[1:]] if way == "new_list" else [],
+            "rehearsal": "whole" if way == "rehearse" else None,
         }  # fmt: skip
         self.known = {
             "service": "orders", "nodes": NODES, "run_id": f"to-{way}", "epoch": 0,
@@ -230,12 +232,14 @@ class Run(Caller):
             proof = {**vars(self.guard), "seen_before": True, "taken": stamp_now()}
             return [{"seconds": 1, "proofs": [{**proof, "kind": one, "node": node} for one in kinds]} for node in nodes]
 
-        first, later = step in ("restart_first", "migrated"), step == "report"
-        started = results("serving", nodes=NODES[:1] if first else NODES[1:] if later else NODES)
+        starts = {"restart_first": 1, "migrated": 1, "put_back": 0, "let_back": 0, "unlock": 0}.get(step)
+        is_before = any(later in self.steps or later == step for later in BEFORE_THE_START)
+        started = results("serving", nodes=NODES[: 0 if is_before else starts])
         found = {name: results() for name in ("staged", "tried", "put_back")}
-        found.update(stopped=results("hold", "process"), configured=results("configured"))
-        found.update(started=[{}, {}] if step == "put_back" else started, sights=[{"serves": True}] * len(NODES))
-        return {name: [*ones[:-1], self.results.get(name, ones[-1])] for name, ones in found.items()}
+        found.update(stopped=[] if step in ("lock", "prepare") else results("hold", "process"))
+        found.update(configured=results("configured") if step.startswith("reverse_") else [])
+        found.update(started=started, sights=[{"serves": True}] * len(NODES))
+        return {name: [*ones[:-1], self.results.get(name, ones[-1])] if ones else [] for name, ones in found.items()}
 
 
 def begun(world: World, way: str, step: str) -> Run:

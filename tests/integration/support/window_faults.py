@@ -18,6 +18,7 @@ from chaos.faults import OfAService
 from lab import by_hand, ports, processes
 from lab.layout import DEAF
 from lab.service import Node, Service
+from support.failed_starts import listener
 from support.fleet import CASSANDRA, STORES, Fleet, wait_for
 from support.lost_answers import lock_table, waiting_for_the_table
 from support.mounts import MAY_MOUNT, filled
@@ -57,7 +58,6 @@ PUT_BACK = {
 BLOCKED = ["on_a_copy_before_the_invalidation"]
 LEFT_HELD = {
     "on_a_copy_after_the_invalidation": ("read_back", "kvs-session-open"),
-    "occupied_port": ("restart_first", "node-unhealthy"),
     "serves_without_timelock": ("restart_first", "node-not-on-timelock"),
     "hold_overwritten": ("restart_first", "hold-impossible"),
 }
@@ -117,7 +117,7 @@ class Faults:
             self.undone.callback(filled(self.service("full_disk").nodes[0].config_path.parent))
         self._end_no_process(self.service("deaf_to_its_stop"))
         (node,) = self.service("port_of_another").nodes
-        self.undone.enter_context(socket.create_server(("127.0.0.2", node.port)))
+        self.undone.enter_context(listener(node.port, node.config_path, address="127.0.0.2"))
         self.lost.touch()
         self.undone.callback(self.lost.unlink)
 

@@ -24,6 +24,7 @@ from checkout import BUILD, ROOT
 from checks.outcome import Failed, Log, Skipped
 
 MODELS = ROOT / "docs/model"
+SMALL_MODELS = {"RENAMES": "rename.pml", "LOSSES": "lost_node.pml"}
 WORK = BUILD / "model"
 TOOLS = ("spin", "gcc")
 DEPTH = 100_000
@@ -46,6 +47,7 @@ CONFIGURATIONS = {
     "away": "NODES=2 RUN_1=Forward TURNS_BACK REVERSE DIES TOGETHER AWAY REPEATS BLOCKS=1 AHEAD=2",
     "undone": "NODES=2 RUN_1=Forward RUN_2=Forward IN_TURN DIES UNDONE BLOCKS=1 AHEAD=1",
     "renames": "RENAMES=4",
+    "lost_node": "LOSSES=3",
 }
 
 # In which of these configurations, the smallest in which it is, a counterexample is found.
@@ -57,7 +59,7 @@ SMALL = {
     "three": CONFIGURATIONS["there_and_back"],
     "one_turns": "NODES=2 RUN_1=Forward AUTOMATED TURNS_BACK REVERSE BLOCKS=1 AHEAD=2",
     **{name: CONFIGURATIONS[name] for name in ("corrected", "rehearsal", "new_list", "forgotten")},
-    **{name: CONFIGURATIONS[name] for name in ("down", "away", "undone", "renames")},
+    **{name: CONFIGURATIONS[name] for name in ("down", "away", "undone", "renames", "lost_node")},
 }
 GUARDS = {
     "NO_SIGHT": "one",
@@ -94,6 +96,12 @@ GUARDS = {
     "NO_FORWARD_OF_THE_OLD": "renames",
     "NO_STAY_HELD": "renames",
     "NO_ALL_SWITCHED": "renames",
+    "NO_ABSENT_AT_GOAL": "lost_node",
+    "NO_ABSENT_AT_PUT_BACK": "lost_node",
+    "NO_LEAVE_ON_RECORD": "lost_node",
+    "NO_BACK_ON_RECORD": "lost_node",
+    "NO_TOLD_MAY_LIVE": "lost_node",
+    "NO_EPOCH_OF_THE_SIDES": "lost_node",
 }
 
 BROKEN = re.compile(r"assertion violated (.*) \(at depth (\d+)\)")
@@ -126,7 +134,7 @@ def explore(name: str, definitions: list[str]) -> str:
     folder = WORK / name
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir(parents=True)
-    source = MODELS / ("rename.pml" if definitions[0].startswith("RENAMES") else "handover.pml")
+    source = MODELS / SMALL_MODELS.get(definitions[0].partition("=")[0], "handover.pml")
     commands = [
         ["spin", *(f"-D{each}" for each in definitions), "-a", str(source)],
         # Compiling well takes longer than a small search does.

@@ -177,8 +177,8 @@ _START_IT = (
     " atlasdb_pid_file."
 )
 _HEAL_IT = (
-    "Bring the node into service first, then plan again. If it does serve, correct atlasdb_health_url: it must answer"
-    " 200, without a login or a redirect."
+    "Bring the node into service first, then plan again. If it does serve, correct atlasdb_health_url, which must"
+    " answer 200. atlasdb_health_login or atlasdb_health_headers give it a login."
 )
 _READY_IT = "See that the workload has its replicas, and that all are ready. Then plan again."
 _WHICH_PORTS = "Set atlasdb_service_ports to the ports on which the service listens, or leave it out."
@@ -187,6 +187,12 @@ _TAKE_IT_TO_TIMELOCK = (
     "It has its old configuration, and the store is invalidated: stop it if it runs, and do not start it. Then run what"
     " status.yml names, which takes it to TimeLock."
 )
+
+
+def note_left_out(course: Course) -> list[str]:
+    """Notes on the nodes that the run will not start."""
+    then = "It is not proved gone, so the others are put back" if course.only_back else "The run goes on without it"
+    return [f"{why.found} {then}. {why.do.rstrip('.')}" for why in course.left_out.values()]
 
 
 def note_undone_holds(service: Service, _course: Course) -> list:

@@ -143,12 +143,12 @@ def check_same_nodes(service: Service, _course: Course) -> list:
     """A refusal where an unfinished run knows other nodes than the inventory.
 
     Nodes may be missing once the run has invalidated the store: all were down by then, and a returning node cannot
-    serve with its old configuration. At any other time a missing node may be running, unless the operator names it as
-    gone.
+    serve with its old configuration. So may nodes that are held and gone on record. Any other missing node may be
+    running, unless the operator names it as gone.
     """
     if service.state is None or not service.record.unfinished:
         return []
-    before, now = service.record.get("nodes"), service.names
+    before, now = service.record.get("nodes"), [*service.names, *service.absent]
     if sorted(before) == sorted(now):
         return []
     gone = [name for name in before if name not in now]
@@ -158,6 +158,11 @@ def check_same_nodes(service: Service, _course: Course) -> list:
         return [
             f"{', '.join(gone)}: on record, and not in the group any more. It was down when the store was "
             "invalidated; should it come back, put it into the group again and run migrate.yml before it starts"
+        ]
+    if only_gone and all(service.sides_on_record.get(name) == HELD for name in gone):
+        return [
+            f"{', '.join(gone)}: on record, and not in the group any more. It is held; should it come back, it must not"
+            " start before its configuration is that of the others"
         ]
     reason = service.request.accept_unproven or ""
     if only_gone and _names_each(reason, gone):

@@ -14,7 +14,7 @@ from ...bound import ACTIVE
 from ...client_config.reading import LEADER
 from ...refusal import Refusal
 from ..checks import reach_checks, timelock_checks
-from ..facts import LEFT_ALONE, MIGRATE, ROLLING, Course, Service, in_turns
+from ..facts import LEFT_ALONE, MIGRATE, ROLLING, WAS_PUT_BACK, Course, Service, in_turns
 from . import migrate
 
 
@@ -23,11 +23,20 @@ def course(service: Service) -> Course:
     migration = migrate.course(service)
     if migration.todo == MIGRATE and _is_beyond(service):
         return replace(migration, todo=LEFT_ALONE)
+    if migration.todo == MIGRATE and (down := _left_down(service)):
+        return replace(migration, stop=tuple(down), turns=(down,))
     if migration.todo != MIGRATE or service.request.rehearsal != ROLLING:
         return migration
     # Requests stall for an election whenever the leader stops. If it stops last, that happens once.
     names = [node.name for node in sorted(service.nodes, key=lambda node: bool(node.probe.get("leads")))]
     return replace(migration, turns=in_turns([node.name for node in service.nodes if not node.serves], names))
+
+
+def _left_down(service: Service) -> list[str]:
+    """The nodes that a rehearsal could not put back, if it could the others. These are not restarted for them."""
+    record, down = service.record, [node.name for node in service.nodes if not node.serves]
+    has_ended = record.unfinished and record.get("rehearsal") and str(record.get("outcome")).startswith(WAS_PUT_BACK)
+    return down if has_ended and len(down) < len(service.nodes) else []
 
 
 def _is_beyond(service: Service) -> bool:
@@ -46,7 +55,7 @@ def note_left_alone(_service: Service, planned: Course) -> list[str]:
 
 def check_node_to_spare(service: Service, planned: Course) -> list[Refusal]:
     """A refusal where one node at a time was asked for, and the others would not elect a leader."""
-    if not planned.turns or not service.whole:
+    if not planned.turns or not service.whole or _left_down(service):
         return []
     if any(node.own_mode != LEADER for node in service.nodes):
         return [

@@ -18,8 +18,9 @@ from ..checks import (
     wall_clock_checks,
 )
 from ..checks.timelock_checks import OWN_NAMESPACES
-from ..facts import NOTHING, RENAME, Course, Service
+from ..facts import NOTHING, RENAME, TIMELOCK, Course, Service
 from ..sessions import visibility as session_visibility
+from ..sides import is_open
 
 _OF_A_NAMESPACE = ("namespace", "timelock_client")
 """The keys in which nodes differ while only some are renamed."""
@@ -42,17 +43,24 @@ def former(service: Service) -> str | None:
 
 
 def course(service: Service) -> Course:
-    """All nodes are stopped: a renamed node may have been started, and one look must show that no client is left."""
+    """All nodes are stopped, so that one look shows that no client is left; but see _serving_renamed."""
     unfinished = service.record.unfinished
     todo = RENAME if former(service) or unfinished else NOTHING
     return Course(
         todo=todo,
-        stop=tuple(service.names),
+        stop=tuple(name for name in service.names if name not in _serving_renamed(service)),
         watched=tuple(service.on_timelock),
         changes_store=todo == RENAME,
         held=unfinished,
         down=unfinished,
     )
+
+
+def _serving_renamed(service: Service) -> list[str]:
+    """The nodes that go on serving with the new namespace, if no node can have been on the old one since its proof."""
+    renamed = [node for node in service.read if node.name in service.renamed and node.mode == TIMELOCK]
+    serving = [node.name for node in renamed if node.serves and not node.process.older_than_file]
+    return serving if is_open(service) else []
 
 
 def configurations(service: Service, course: Course) -> list:

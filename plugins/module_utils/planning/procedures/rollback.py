@@ -24,10 +24,13 @@ from ..checks import (
 )
 from ..checks.numbers import issued
 from ..checks.timelock_checks import highest_known
-from ..facts import MIGRATE, NOTHING, REVERSE, REVERSED, TIMELOCK, Course, Service
+from ..facts import HELD, MIGRATE, NOTHING, REVERSE, REVERSED, TIMELOCK, Course, Service
 from ..sessions import visibility as session_visibility
 
-AWAY = ("timelock-unreachable", "timelock-no-leader")
+AWAY = (
+    "timelock-unreachable", "timelock-no-leader", "timelock-many-leaders", "timelock-stuck", "timelock-client-limit",
+    "timelock-tls", "timelock-not-timelock",
+)  # fmt: skip
 """The codes of a TimeLock that issues no timestamps."""
 
 ONE_NODE_ONLY = (0, 910, 0)
@@ -35,35 +38,46 @@ ONE_NODE_ONLY = (0, 910, 0)
 
 
 def course(service: Service) -> Course:
-    """A service that is on TimeLock goes back. No node is stopped once one serves on the live bound.
+    """A service that is on TimeLock goes back. Only held nodes are stopped once one serves on the live bound.
 
     Until then all nodes are stopped: a configured node may have been started, and must be proved gone again. This also
     applies if the bound has to be raised before any node starts.
     """
     going_on, running = service.record.began == REVERSE, any(node.running for node in service.nodes)
     all_stop = not service.live or (going_on and not running)
+    held = [node.name for node in service.nodes if going_on and node.mode == HELD]
     resuming, lost = service.record.unfinished, service.request.timelock_is_lost
     # The start of these nodes on TimeLock may hang. The probes saw them before the unfinished run stopped them.
     seen = service.record.get("sessions_seen", []) if resuming else []
     return Course(
         todo=NOTHING if is_back(service) else REVERSE,
-        stop=tuple(service.names) if all_stop else (),
+        stop=tuple(service.names if all_stop else held),
         watched=() if service.live else tuple(name for name in service.on_timelock if name not in seen),
         changes_store=not is_back(service),
         held=resuming or lost,
         down=resuming or lost,
+        left_out=_to_stay_held(service),
     )
+
+
+def _without_former_file(service: Service) -> list[str]:
+    """Several nodes need a leader block, which only the file from before the migration has."""
+    several = service.read if service.replicas > 1 else []
+    return [node.name for node in several if node.own_mode == TIMELOCK and not node.config["former"]]
+
+
+def _to_stay_held(service: Service) -> dict[str, Refusal]:
+    """The nodes without a former file, if the others can elect a leader."""
+    lacking = _without_former_file(service)
+    if len(service.nodes) - len(lacking) < (1 if service.live else service.quorum):
+        return {}
+    return {name: Refusal("config-missing", _NO_COPY.format(name), _GIVE_IT_ONE) for name in lacking}
 
 
 def is_back(service: Service) -> bool:
     """Whether an earlier run has taken the service back, and it still uses embedded timestamps."""
     ended = service.record.get("outcome") == REVERSED and not service.record.unfinished
     return ended and service.state == ACTIVE and not service.on_timelock
-
-
-def quorum(service: Service) -> int:
-    """The number of nodes that must be up before one leads and issues timestamps; all nodes if unknown."""
-    return max(node.config.get("quorum", 1) or service.replicas for node in service.nodes)
 
 
 def _on_record(service: Service) -> str | None:
@@ -94,20 +108,23 @@ def highest_issued(service: Service) -> str | None:
 
 
 def without_timelock(service: Service) -> Service:
-    """The service as an automatic rollback takes it: without TimeLock, if that is away and no node was on it."""
-    is_away = any(refusal.code in AWAY for refusal in service.timelock.refusals)
+    """The service as an automatic rollback takes it: without TimeLock, if that fails and no node was on it."""
+    timelock = service.timelock
+    refusals = [*timelock.refusals, timelock.asked(service.namespace)]
+    is_away = any(isinstance(one, Refusal) and one.code in AWAY for one in refusals)
+    is_away = is_away or service.namespace not in timelock.namespaces
     if service.request.direction != REVERSE or not is_away or highest_known(service) is None:
         return service
     return replace(service, request=replace(service.request, highest_issued=""))
 
 
-def timestamp_source(service: Service, _course: Course) -> list:
+def timestamp_source(service: Service, course: Course) -> list:
     """Refusals where the service is not on TimeLock, or some of its nodes are not."""
     if service.state is None:
         return []
     going_on = service.record.began == REVERSE
     if service.invalidated:
-        return _old_configuration(service)
+        return _old_configuration(service, course)
     if service.live and service.on_timelock:
         return [timestamp_source_checks.refuse_live_bound(service, None if going_on else _AS_STATUS_SAYS)]
     if service.state == ACTIVE and service.whole and not (is_back(service) or going_on):
@@ -117,9 +134,9 @@ def timestamp_source(service: Service, _course: Course) -> list:
     return []
 
 
-def _old_configuration(service: Service) -> list:
-    """Several nodes need a leader block, which only the file from before the migration has."""
-    count, needed = service.replicas, quorum(service)
+def _old_configuration(service: Service, course: Course) -> list:
+    """Findings on whether the nodes will elect a leader."""
+    count, needed = service.replicas, service.quorum
     found: list = []
     if needed > count:
         found.append(
@@ -131,12 +148,8 @@ def _old_configuration(service: Service) -> list:
         if version and parse_version(version) >= ONE_NODE_ONLY:
             words = f"The node {node.name} has AtlasDB {version}, and the service {service.name} has {count} nodes."
             found.append(Refusal("reverse-multi-node", words))
-        elif node.own_mode == TIMELOCK and not node.config["former"]:
-            words = (
-                f"There is no copy of the configuration file that the node {node.name} had before it was switched to"
-                " TimeLock."
-            )
-            found.append(Refusal("config-missing", words, _NO_FORMER))
+        elif node.name in _without_former_file(service) and node.name not in course.left_out:
+            found.append(Refusal("config-missing", _NO_COPY.format(node.name), _NO_FORMER))
     return found
 
 
@@ -231,6 +244,11 @@ _AS_STATUS_SAYS = (
 _GIVE_UP = (
     "A migration of it began, and did not end. Run migrate.yml again, which ends it, or see 'Giving up before the"
     " invalidation' in the runbook."
+)
+_NO_COPY = "There is no copy of the configuration file that the node {} had before it was switched to TimeLock."
+_GIVE_IT_ONE = (
+    "It stays held. When the others serve, give it a file like theirs, or take it out of the service's group: see 'Back"
+    " to embedded timestamps' in the runbook."
 )
 _NO_FORMER = (
     "Without it, only a single node can be rolled back to embedded timestamps. Keep any one node, and add the"

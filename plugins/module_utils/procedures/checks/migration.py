@@ -10,7 +10,7 @@ from collections.abc import Sequence
 
 from ...bound import ACTIVE, INVALIDATED
 from ...identity import later_identity
-from ...planning.ansible_errors import AGAIN, advice_for
+from ...planning.ansible_errors import AGAIN, advice_for, become_silence
 from ...planning.checks import manual_migration
 from ...planning.checks.client_migration import require_done, require_told, said_since
 from ...planning.checks.numbers import behind, contradiction, of_left_namespace
@@ -71,17 +71,24 @@ def require_succeeded(nodes: Sequence[str], results: Sequence[Result]) -> None:
             "Find the missing node in Ansible's output above, make it reachable, then run the playbook again.",
         )
     for node, result in zip(nodes, results):
-        if not result or result.get("skipped"):
-            raise Refusal("node-lost", f"The node {node} was left out of this step.")
-        if result.get("unreachable"):
-            found = f"{node} does not answer: {result.get('msg', 'no reason given')}."
-            raise Refusal("node-lost", found, advice_for(result, AGAIN))
-        if result.get("failed"):
-            if result.get("code") in CODES:
-                raise Refusal(result["code"], f"{node}: {result['found']}", result["do"])
-            raise Refusal(
-                "node-lost", f"{node} failed: {result.get('msg', 'no reason given')}.", advice_for(result, AGAIN)
-            )
+        if failure := why_failed(node, result):
+            raise failure
+
+
+def why_failed(node: str, result: Result) -> Refusal | None:
+    """Why a task has not succeeded on ``node``, in words that name it; None if it has."""
+    if not result or result.get("skipped"):
+        return Refusal("node-lost", f"The node {node} was left out of this step.")
+    said = result.get("msg", "no reason given")
+    if result.get("unreachable"):
+        found = f"{node} does not answer: {become_silence(result) or said}."
+        return Refusal("node-lost", found, advice_for(result, AGAIN))
+    if not result.get("failed"):
+        return None
+    if result.get("code") not in CODES:
+        return Refusal("node-lost", f"{node} failed: {said}.", advice_for(result, AGAIN))
+    is_named = result["found"].startswith((f"{node}: ", f"{node} cannot be ", f"{node} could not be "))
+    return Refusal(result["code"], result["found"] if is_named else f"{node}: {result['found']}", result["do"])
 
 
 def hooks_undone(nodes: Sequence[str], starts: Sequence[Result]) -> list[str]:
@@ -204,9 +211,10 @@ def _lock(store: Result) -> tuple[str | None, int | None]:
 
 
 def was_on_timelock(plan: ServicePlan) -> bool:
-    """Whether an earlier run has put a node on TimeLock."""
+    """Whether an earlier run has put a node on TimeLock, of those that the plan has read."""
+    read = len(plan.nodes) - len(plan.absent)
     embedded = plan.nodes if plan.embedded is None else plan.embedded
-    return len(plan.nodes_to_stop) < len(plan.nodes) or len(embedded) < len(plan.nodes)
+    return (len(plan.nodes_to_stop) < read and not (plan.only_back or plan.turns)) or len(embedded) < read
 
 
 def require_one_cluster(node: str, used: Sequence[str], timelock: Result) -> None:

@@ -71,7 +71,7 @@ def raise_to(plan: ServicePlan, bound: int, fresh: int, margin: str, raised: boo
     If the bound was ``raised`` already, a second raise is refused. The bound is not raised under nodes that an earlier
     run has started, since they would not survive that; TimeLock then only has to be below it.
     """
-    serving = plan.live and not plan.nodes_to_stop
+    serving = plan.live and (not plan.nodes_to_stop or len(plan.nodes_to_stop) < len(plan.nodes))
     distance = 1 if serving else parse_number(margin, "margin") // 2
     if fresh + distance <= int(bound):
         return None

@@ -47,7 +47,7 @@ class Start(NamedTuple):
 def proved(plan: ServicePlan, evidence: Evidence, nodes: Sequence[str] | None, ts: int) -> Start:
     """A node may start: ``nodes`` are offline, and the plan's namespace is above ``ts``.
 
-    ``nodes`` is None if the store is invalidated, so no node needs a proof.
+    ``nodes`` is None if an earlier run has used these proofs, and nodes may serve since.
 
     Raises Refusal as require_offline and require_timelock do, and ``operator-lock-lost``.
     """
@@ -76,13 +76,15 @@ def rename_at(plan: ServicePlan, last: int) -> int:
     return last
 
 
-def renamed(plan: ServicePlan, evidence: Evidence, fresh: int, earlier: Result, later: Result) -> Start:
+def renamed(
+    plan: ServicePlan, evidence: Evidence, nodes: Sequence[str] | None, fresh: int, earlier: Result, later: Result
+) -> Start:
     """Nodes may start on the new namespace: its ``fresh`` timestamp is above TS, and nobody is on the old one.
 
-    ``earlier`` (which is TS) and ``later`` are timestamps of the old namespace.
+    ``earlier`` (which is TS) and ``later`` are timestamps of the old namespace. ``nodes`` as in ``proved``.
     """
     ts = earlier["fresh_timestamp"]
-    start = proved(plan, evidence, plan.nodes, ts)
+    start = proved(plan, evidence, nodes, ts)
     if fresh <= ts:
         raise Refusal(
             "timelock-behind",

@@ -13,17 +13,20 @@ from collections.abc import Sequence
 
 from ...bound import ACTIVE, INVALIDATED
 from ...planning.checks.manual_migration import MISPLACED
-from ...planning.facts import MIGRATE, NEW_LIST, RENAME
+from ...planning.facts import HELD, MIGRATE, NEW_LIST, RENAME
 from ...planning.procedures.rollback import AWAY
 from ...planning.service_plan import ServicePlan
+from ...planning.starts import Standing, Starts, decide_starts
 from ...run.operation import Result
 from ..checks.migration import number_of, was_on_timelock
 from ..given import Given
 from ..results import Decision, Lock
+from ..standing import sides_so_far, was_told
 
 UNTOUCHED, PUT_BACK = "untouched", "back"
 IS_INVALIDATED, MAY_MIGRATE_ITSELF, HALF_RENAMED, HALF_ROLLED_BACK = "forward", "itself", "half_renamed", "as_left"
 NEEDS_REPAIR, IS_OLDER, IS_ACTIVE_AGAIN, IS_SHUT_OUT, UNKNOWN = "repair", "older", "reactivated", "shut_out", "unknown"
+MAY_BE_ELSEWHERE, IS_NOT_ON_RECORD = "elsewhere", "not_on_record"
 """The values of ``way`` in the results of handover_step and handover_check."""
 
 FIRST_STARTS = ("restart_first", "own_migration")
@@ -43,9 +46,11 @@ def decide(given: Given, store: Result, raised: Result) -> Decision:
         state = PUT_BACK if lock and not lock.document.get("unfinished") else UNTOUCHED
     else:
         state = decide_by_step(given.plan, lock, given.failure.step, direction)
+    if state == PUT_BACK and not _allow_the_origin(given, given.plan.absent):
+        state = MAY_BE_ELSEWHERE
     return Decision(
         way=state,
-        nodes=_nodes_to_put_back(given) if state == PUT_BACK else [],
+        nodes=starts_at_origin(given).now if state == PUT_BACK else [],
         turns_back=state in (IS_INVALIDATED, MAY_MIGRATE_ITSELF, HALF_RENAMED) and _rolls_back(given),
         accepted_unproven=raised.get("accepted_unproven"),
     )
@@ -117,30 +122,47 @@ def _may_be_overtaken(plan: ServicePlan, document: Result) -> bool:
     return seen != document or bool(document.get("unfinished") and "held" in plan.modes.values())
 
 
-def _nodes_to_put_back(given: Given) -> list[str]:
-    """For a service on TimeLock, a node that had its embedded file before the run would start on an invalid store."""
-    known, plan = given.known, given.plan
-    if known.direction in (MIGRATE, NEW_LIST):
-        return list(known.nodes)
-    stops, embedded = zip(known.nodes, given.stopped), plan.embedded or ()
-    return [node for node, stop in stops if node not in embedded or (not stop and plan.modes[node] != "held")]
+def starts_at_origin(given: Given) -> Starts:
+    """Which nodes are put back, once the store allows that. The plan has found none that it read on another side."""
+    known, plan, sides = given.known, given.plan, sides_so_far(given)
+    nodes = {node: Standing(known.origin) for node in known.nodes}
+    for node, stop in given.by_node(given.stopped).items():
+        if node in plan.absent:
+            nodes[node] = Standing(sides[node], fault=plan.nodes_left_out[node]["found"])
+        # For a service on TimeLock, a node that had its embedded file before the run would start on an invalid store.
+        elif known.direction not in (MIGRATE, NEW_LIST) and node in (plan.embedded or ()):
+            is_held = plan.modes[node] == HELD or (stop and stop.get("code") != "hook-failed")
+            nodes[node] = Standing(fault=f"The file that {node} had is not for TimeLock." if is_held else None)
+    return decide_starts(known.origin, nodes)
+
+
+def _allow_the_origin(given: Given, lost: Sequence[str]) -> bool:
+    """Whether other nodes may start where the service was, although the ``lost`` ones cannot be proved gone anew."""
+    sides = sides_so_far(given)
+    nodes = {node: Standing(sides[node] if node in lost else HELD) for node in given.known.nodes}
+    return bool(decide_starts(given.known.origin, nodes).now)
 
 
 def _rolls_back(given: Given) -> bool:
     """Whether the run rolls back by itself: no node has come to serve where it was to go.
 
-    Either the first nodes were tried there, or TimeLock went away before that. A node that does not answer cannot be
-    proved gone.
+    Either nodes were tried there until none was left to try, or TimeLock went away before that.
     """
     known, failure, plan = given.known, given.failure, given.plan
     if not known.reverse_on_failure or (plan.renames_back if known.direction == RENAME else plan.has_served):
         return False
+    starts = {node: start for node, start in given.by_node(given.started).items() if was_told(start)}
+    if not _allow_the_origin(given, [*plan.absent, *(node for node in starts if starts[node].get("unreachable"))]):
+        return False
     if failure.step not in FIRST_STARTS:
         return failure.step == "read_back" and failure.code in AWAY
     # Only a rename that has given a node the new namespace can be undone.
-    if known.direction == RENAME and not any("started" in start for start in given.started):
+    if known.direction == RENAME and not any("started" in start for start in starts.values()):
         return False
-    firsts = given.started[: len(known.first_nodes)]
-    failed = [start.get("failed") and not start.get("serves_in_part") for start in firsts]
-    # If none has failed, the code means that the namespace does not move.
-    return all(failed) or (failure.code == "node-not-on-timelock" and not any(failed))
+    failed = [start.get("failed") and not start.get("serves_in_part") for start in starts.values()]
+    # If no node has failed with it, the code means that the namespace does not move.
+    stands_still = failure.code == _NOT_ON_TIMELOCK and all(one.get("code") != failure.code for one in starts.values())
+    return (bool(failed) and all(failed)) or stands_still
+
+
+_NOT_ON_TIMELOCK = "node-not-on-timelock"

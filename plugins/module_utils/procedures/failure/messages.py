@@ -26,6 +26,8 @@ _WHY_HELD = {
     decision.IS_SHUT_OUT: "the old login could not be let in again",
     decision.HALF_ROLLED_BACK: "the rollback has begun",
     decision.HALF_RENAMED: "nodes may have the new namespace",
+    decision.MAY_BE_ELSEWHERE: "a node that cannot be reached may take timestamps from another source",
+    decision.IS_NOT_ON_RECORD: "the record says that they are held, and could not be written",
     decision.UNKNOWN: "nobody knows what the store holds",
 }
 

@@ -10,13 +10,25 @@ from ...bound import ACTIVE
 from ...operations.timestamp_info import timestamp_info
 from ...operations.timestamp_restore import timestamp_restore
 from ...planning.facts import MIGRATE, NEW_LIST
-from ...run.operation import Failed, Result
+from ...planning.starts import UNKNOWN
+from ...run.operation import Failed, Result, went_wrong
+from ..checks.migration import why_failed
 from ..coordinator import Coordinator, ask_timelock, lock_arguments, update_record
 from ..given import Given
 from ..migrate import invalidate, record_end
 from ..results import Decision, Forwarded, Invalidated, Left, Released
+from ..standing import outcomes, sides_to_record, starts_at_goal, taking_part, was_told
 from . import messages
-from .decision import HALF_RENAMED, IS_INVALIDATED, IS_SHUT_OUT, PUT_BACK, UNTOUCHED, decide
+from .decision import (
+    FIRST_STARTS,
+    HALF_RENAMED,
+    IS_INVALIDATED,
+    IS_NOT_ON_RECORD,
+    IS_SHUT_OUT,
+    PUT_BACK,
+    UNTOUCHED,
+    decide,
+)
 
 
 def put_back(caller: Coordinator, given: Given) -> Decision:
@@ -37,10 +49,25 @@ def _raise_bound(caller: Coordinator, given: Given) -> Result:
     """Raise the bound, so that an invalidation that is still under way can never apply."""
     known = given.known
     return timestamp_restore(
-        caller, kvs=known.kvs, at_least=given.bound.ts_above, raise_only=True, nodes=known.nodes,
+        caller, kvs=known.kvs, at_least=given.bound.ts_above, raise_only=True,
+        nodes=taking_part(given, known.nodes),
         offline_proofs=given.invalidated.proofs or given.bound.proofs, timelock_proof=given.forwarded.timelock_proof,
         accept_unproven=known.accept_unproven, max_proof_age=known.max_proof_age,
     )  # fmt: skip
+
+
+def let_back(caller: Coordinator, given: Given) -> Decision:
+    """Record that the nodes may live where they were. If the record says otherwise and stays so, they stay held."""
+    known, chosen = given.known, given.chosen
+    if chosen.way != PUT_BACK or known.direction == NEW_LIST:
+        return chosen
+    try:
+        update_record(caller, known, changes=sides_to_record(given, chosen.nodes, known.origin))
+    except Failed:
+        as_planned = {given.plan.sides.get(node, UNKNOWN) for node in chosen.nodes}
+        if given.bound.ts or given.idle_so_far.nodes or not as_planned <= {known.origin, UNKNOWN}:
+            return Decision(way=IS_NOT_ON_RECORD, accepted_unproven=chosen.accepted_unproven)
+    return chosen
 
 
 def give_up(caller: Coordinator, given: Given) -> Invalidated:
@@ -55,15 +82,15 @@ def give_up(caller: Coordinator, given: Given) -> Invalidated:
 
 def unlock(caller: Coordinator, given: Given) -> Released:
     """Release the lock of the failed run. The rollback takes it with a new epoch, which ends any late start."""
-    return Released.of(update_record(caller, given.known, "released"))
+    return Released.of(update_record(caller, given.known, "released", changes=sides_to_record(given)))
 
 
 def leave(caller: Coordinator, given: Given) -> Left:
     """Say how the service was left, and record it; release the lock if the service is as it was."""
     known, chosen = given.known, given.chosen
     state = IS_SHUT_OUT if chosen.way == PUT_BACK and given.let_in.get("failed") else chosen.way
-    left = messages.describe_left(state, known.nodes, given.stopped, given.put_back)
-    left.turns_back = chosen.turns_back
+    left = messages.describe_left(state, known.nodes, given.stopped, _put_back_results(given))
+    left.turns_back, left.nodes_down = chosen.turns_back, _nodes_down(given, state)
     try:
         if known.direction == NEW_LIST:
             if state == PUT_BACK:
@@ -73,12 +100,29 @@ def leave(caller: Coordinator, given: Given) -> Left:
             record_end(caller, given, given.read_back)
         elif chosen.way in _RECORDED or (known.direction != MIGRATE and chosen.way != UNTOUCHED):
             changes = {"unfinished": not left.as_it_was, "outcome": left.words}
+            # The run tells no further node to start, so those that it has not told are still held and gone.
+            has_tried = given.failure.step in FIRST_STARTS and chosen.way != PUT_BACK
+            changes.update(sides_to_record(given) if has_tried else {})
             update_record(caller, known, "released" if left.as_it_was else "noted", changes=changes)
     except Failed as failed:
         # A record that cannot be written changes nothing about the nodes, unless another run has taken them over.
         if state == IS_INVALIDATED and failed.result.get("code") == _LOCK_LOST:
             left.code, left.words, left.turns_back = _LOCK_LOST, f"{_LOCK_LOST}: {_TAKEN_OVER}", False
     return left
+
+
+def _put_back_results(given: Given) -> list[Result]:
+    absent = {node: given.plan.nodes_left_out[node] for node in given.plan.absent}
+    return [absent.get(node, result) for node, result in given.by_node(given.put_back).items()]
+
+
+def _nodes_down(given: Given, state: str) -> dict[str, str]:
+    """For each node that the run has not brought to serve, its own failure, or why it had to wait."""
+    if state != PUT_BACK and any(map(was_told, (*given.configured, *given.started))):
+        return starts_at_goal(given).waiting
+    results = _put_back_results(given) if state == PUT_BACK else outcomes(given, given.stopped)
+    failures = {node: why_failed(node, one) for node, one in zip(given.known.nodes, results) if went_wrong(one)}
+    return {node: failure.found for node, failure in failures.items() if failure}
 
 
 def _all_are_switched(given: Given) -> bool:
@@ -89,8 +133,7 @@ def _all_are_switched(given: Given) -> bool:
     # If no start has failed, the new namespace does not move: the nodes may still use the old one.
     lacks_health = given.failure.code in _NOT_SERVING and any(start.get("failed") for start in given.started)
     return lacks_health and all(
-        start.get("code") in _NOT_SERVING if start.get("failed") else start.get("proof") or start.get("fresh_timestamp")
-        for start in given.started
+        start.get("code") in _NOT_SERVING if start.get("failed") else start.get("proof") for start in given.started
     )
 
 

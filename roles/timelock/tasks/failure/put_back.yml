@@ -3,6 +3,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # The service has not passed its point of no return. It serves as before, and its lock is released.
+- name: Write down that the nodes may start as before
+  atlasdb.timelock.handover_step:
+    step: let_back
+  delegate_to: "{{ timelock_delegate }}"
+  become: false
+  register: timelock_chosen
+  when: timelock_is_coordinator
+
 - name: Let the old login in, and put the nodes back
   ansible.builtin.import_tasks: steps/release_nodes.yml
 

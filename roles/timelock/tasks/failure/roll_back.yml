@@ -6,7 +6,8 @@
 - name: Keep what went wrong
   ansible.builtin.set_fact:
     timelock_given_up: >-
-      {{ {'failure': timelock_failure, 'ts': timelock_bound.ts, 'idle': timelock_read_back.idle | default(none)}
+      {{ {'failure': timelock_failure, 'ts': timelock_bound.ts,
+          'idle': timelock_serving_first.idle | default(none) or timelock_read_back.idle | default(none)}
          if timelock_is_coordinator else none }}
     timelock_steps: "{{ ('rename back' if timelock_renaming else 'turn back') | atlasdb.timelock.handover_steps }}"
     timelock_has_failed: false

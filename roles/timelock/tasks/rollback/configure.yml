@@ -13,7 +13,8 @@
       vars:
         atlasdb_run: "{{ timelock_part.run }}"
         atlasdb_handover: "{{ timelock_part.run }}"
-      when: timelock_part.stops
+        timelock_judges: true
+      when: [timelock_part.stops, inventory_hostname in timelock_of_coordinator.timelock_quiet.nodes]
   rescue:
     - name: Note what went wrong
       ansible.builtin.import_tasks: failure/note.yml

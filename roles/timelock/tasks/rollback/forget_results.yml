@@ -16,6 +16,7 @@
     timelock_bound: {}
     timelock_forwarded: {}
     timelock_read_back: {}
+    timelock_handed_over: {}
     timelock_serving_first: {}
     atlasdb_staged: {}
     atlasdb_offline: {}

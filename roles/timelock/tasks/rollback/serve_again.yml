@@ -3,18 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: See again that the node serves
-  ansible.builtin.import_role:
-    name: atlasdb.timelock.atlasdb
-    tasks_from: start.yml
-    rolespec_validate: false
+  ansible.builtin.import_tasks: steps/start_node.yml
   vars:
-    atlasdb_timelock_block: "{{ timelock_client_block }}"
-    atlasdb_is_switched: "{{ not timelock_part.stops }}"
-    atlasdb_run: "{{ timelock_part.run }}"
     atlasdb_reverse: true
     # The hook has already run.
     atlasdb_after_start_tasks: ""
-    atlasdb_handover: "{{ timelock_part.run }}"
 
 - name: Refuse to call it done unless every node serves still
   atlasdb.timelock.handover_step:

@@ -6,16 +6,9 @@
 - name: Start the nodes
   block:
     - name: Start the node
-      ansible.builtin.import_role:
-        name: atlasdb.timelock.atlasdb
-        tasks_from: start.yml
-        rolespec_validate: false
-      vars:
-        atlasdb_timelock_block: "{{ timelock_client_block }}"
-        atlasdb_is_switched: "{{ not timelock_part.stops }}"
-        atlasdb_run: "{{ timelock_part.run }}"
-        atlasdb_reverse: true
-        atlasdb_handover: "{{ timelock_part.run }}"
+      ansible.builtin.import_tasks: steps/start_node.yml
+      vars: {atlasdb_reverse: true}
+      when: timelock_starts_first
 
     - name: Wait until they take timestamps from the bound that they were given
       atlasdb.timelock.handover_step:

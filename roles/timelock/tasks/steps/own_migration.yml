@@ -3,6 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Let the first node migrate itself
+  vars:
+    # No log tells of an invalidation that a run has made.
+    timelock_reads_log: >-
+      {{ timelock_is_coordinator and timelock_starts_first and timelock_client_log | length > 0
+         and (timelock_known.plan.store == 'active' or timelock_known.plan.own_begun) }}
   block:
     - name: See whether the proofs are still young
       atlasdb.timelock.handover_step:
@@ -48,23 +53,13 @@
       # The log may not exist yet.
       failed_when: false
       when:
-        - timelock_is_coordinator
-        - timelock_client_log | length > 0
+        - timelock_reads_log
         # If the store is not active, the start that counts happened in an earlier run.
         - timelock_known.plan.store == 'active'
 
     - name: Restart one node
-      ansible.builtin.import_role:
-        name: atlasdb.timelock.atlasdb
-        tasks_from: start.yml
-        rolespec_validate: false
-      vars:
-        atlasdb_timelock_block: "{{ timelock_client_block }}"
-        atlasdb_is_switched: "{{ not timelock_part.stops }}"
-        atlasdb_run: "{{ timelock_part.run }}"
-        # The client has not handed over yet, so the node gets the proofs that an invalidation would require.
-        atlasdb_handover: "{{ timelock_read_back.first_handover }}"
-      when: timelock_is_coordinator
+      ansible.builtin.import_tasks: steps/start_node.yml
+      when: timelock_starts_first
 
     - name: Wait until it has invalidated the store, and takes timestamps from TimeLock
       atlasdb.timelock.handover_step:
@@ -83,8 +78,8 @@
       changed_when: false
       failed_when: timelock_own_log.rc > 1
       when:
-        - timelock_is_coordinator
-        - timelock_client_log | length > 0
+        - timelock_reads_log
+        - timelock_next_nodes is falsy
 
     - name: Refuse to start the others unless it has migrated as we would have
       atlasdb.timelock.handover_check:
@@ -93,10 +88,14 @@
         store: "{{ timelock_serving_first.store }}"
         expected: "{{ timelock_bound.store }}"
         fresh_timestamp: "{{ timelock_serving_first.fresh_timestamp }}"
-        log: "{{ timelock_own_log.stdout_lines | default([]) if timelock_client_log else omit }}"
+        log: "{{ timelock_own_log.stdout_lines | default([]) if timelock_reads_log else omit }}"
         log_before: "{{ timelock_log_before.stdout_lines | default([]) }}"
       register: timelock_handed_over
-      when: timelock_is_coordinator
+      when: timelock_is_coordinator and timelock_next_nodes is falsy
+
+    - name: Go on with the next node if that one has failed
+      ansible.builtin.include_tasks: "steps/{{ timelock_step }}_failed.yml"
+      when: timelock_next_nodes is truthy
   rescue:
     - name: Note what went wrong
       ansible.builtin.import_tasks: failure/note.yml

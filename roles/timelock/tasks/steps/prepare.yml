@@ -44,7 +44,8 @@
         atlasdb_new_list: "{{ timelock_direction == 'new list' }}"
         atlasdb_anew: "{{ timelock_part.anew }}"
         atlasdb_run: "{{ timelock_part.run }}"
-      when: timelock_part is truthy and timelock_part.stops
+        timelock_judges: "{{ timelock_part.is_accounted_for | default(false) }}"
+      when: timelock_part is truthy and timelock_part.stages
 
     - name: Check that every node has the staged configuration
       atlasdb.timelock.handover_step:

@@ -5,16 +5,8 @@
 - name: Restart one node
   block:
     - name: Switch and start the first node
-      ansible.builtin.import_role:
-        name: atlasdb.timelock.atlasdb
-        tasks_from: start.yml
-        rolespec_validate: false
-      vars:
-        atlasdb_timelock_block: "{{ timelock_client_block }}"
-        atlasdb_is_switched: "{{ not timelock_part.stops }}"
-        atlasdb_run: "{{ timelock_part.run }}"
-        atlasdb_handover: "{{ timelock_handover }}"
-      when: timelock_part.starts_first
+      ansible.builtin.import_tasks: steps/start_node.yml
+      when: timelock_starts_first
 
     # Waits until the namespace moves by more than our own calls.
     - name: "{{ timelock_title }}"
@@ -24,6 +16,10 @@
       become: false
       register: timelock_serving_first
       when: timelock_is_coordinator
+
+    - name: Try the next node if that one has failed
+      ansible.builtin.include_tasks: "steps/{{ timelock_step }}_failed.yml"
+      when: timelock_next_nodes is truthy
   rescue:
     - name: Note what went wrong
       ansible.builtin.import_tasks: failure/note.yml

@@ -5,16 +5,8 @@
 - name: Restart the other nodes
   block:
     - name: Switch and start the node
-      ansible.builtin.import_role:
-        name: atlasdb.timelock.atlasdb
-        tasks_from: start.yml
-        rolespec_validate: false
-      vars:
-        atlasdb_timelock_block: "{{ timelock_client_block }}"
-        atlasdb_is_switched: "{{ not timelock_part.stops }}"
-        atlasdb_run: "{{ timelock_part.run }}"
-        atlasdb_handover: "{{ timelock_handover }}"
-      when: not timelock_part.starts_first
+      ansible.builtin.import_tasks: steps/start_node.yml
+      when: inventory_hostname in timelock_of_coordinator.timelock_serving_first.nodes
   rescue:
     - name: Note what went wrong
       ansible.builtin.import_tasks: failure/note.yml

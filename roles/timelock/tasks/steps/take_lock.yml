@@ -11,8 +11,9 @@
     timelock_plan_hosts: "{{ timelock_settings.nodes }}"
     timelock_plan_playing: "{{ timelock_settings.nodes }}"
     timelock_plan_patience: "{{ timelock_store_timeout }}"
-    # TimeLock is asked for a fresh timestamp below, under the lock.
-    timelock_plan_asks: false
+    # TimeLock is asked for a fresh timestamp below, under the lock. If it has just failed, the plan must know whether
+    # it still does.
+    timelock_plan_asks: "{{ timelock_given_up.failure.step | default('') == 'read_back' }}"
     # The new plan must match the one that the engineer has read.
     timelock_plan_kept: >-
       {{ none if timelock_has_turned | default(false)

@@ -194,7 +194,10 @@ def test_no_namespace_is_left_that_may_be_below_the_other_one(states, record, ta
         (HELD, AWAY, False, None, ["timelock-unreachable"]),
         (HELD, THERE, True, None, []),
         (("timelock down seen", "held", "held"), AWAY, True, None, ["timelock-unreachable"]),
-        (HELD, {**AWAY, "refusals": [Refusal("timelock-stuck", "Errors.")]}, True, None, ["timelock-stuck"]),
+        (HELD, {**AWAY, "refusals": [Refusal("timelock-stuck", "Errors.")]}, True, "2000001", []),
+        (HELD, {**THERE, "fresh": {"orders": Refusal("timelock-stuck", "Errors.")}}, True, "2000001", []),
+        (HELD, {**THERE, "namespaces": []}, True, "2000001", []),
+        (HELD, {**THERE, "namespaces": []}, False, None, ["reverse-timelock-lost"]),
     ],
 )
 def test_an_automatic_rollback_does_without_a_timelock_that_is_away_if_no_node_was_on_it(

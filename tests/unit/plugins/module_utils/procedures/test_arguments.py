@@ -116,6 +116,7 @@ def test_they_do_so_too_where_their_configuration_was_tried_before(way, plan, fi
 
 def test_the_first_nodes_still_count_as_started_when_they_have_skipped_the_start_of_the_others():
     serving, failed = {"changed": False}, {"failed": True}
-    first = prepared(start_first=NODES[:2]) | {"atlasdb_online": SKIPPED, "timelock_serving_first": serving}
+    judged = {"starts": dict.fromkeys(NODES[:2], serving)}
+    first = prepared(start_first=NODES[:2]) | {"atlasdb_online": SKIPPED, "timelock_serving_first": judged}
     results = node_results(SETTINGS, [first, {"atlasdb_online": SKIPPED}, {"atlasdb_online": failed}])
     assert (results["all"]["started"], results["started_later"]) == ([serving, serving, failed], [failed])

@@ -102,7 +102,7 @@ def test_the_lock_is_given_back_where_a_service_is_as_it_was(way, let_in, state)
         (["a"], [{"unreachable": True}, {"skipped": True}], False),
         (["a", "b"], [{"failed": True}, {"failed": True}], True),
         (["a", "b"], [{"changed": True}, {"changed": True}], True),
-        (["a", "b"], [{"failed": True}, {"changed": True}], False),
+        (["a", "b"], [{"failed": True, "code": "node-not-on-timelock"}, {"changed": True}], False),
         (["a", "b"], [{"failed": True}, {"unreachable": True}], False),
     ],
 )
@@ -124,7 +124,7 @@ def test_a_new_list_that_has_taken_over_a_rollback_which_began_after_its_plan_st
     assert (seen["way"], seen["nodes"], asked) == ("untouched", [], [])
 
 
-UNHEALTHY = {"failed": True, "code": "node-unhealthy", "started": True}
+UNHEALTHY = {"failed": True, "code": "node-unhealthy", "started": True, "found": "It hangs.", "do": "Look."}
 SERVES, SKIPPED = {"started": True, "proof": {"kind": "serving"}}, {"skipped": True}
 RENAMING = {
     **KNOWN, "direction": "rename", "namespace": "shop", "plan": {**PLAN, "todo": "rename"}, "first_nodes": ["a"],
@@ -152,12 +152,12 @@ def test_a_rename_comes_back_once_if_its_first_node_has_the_new_name_and_fails(s
 @pytest.mark.parametrize(
     ("code", "started", "turns_back", "is_over"),
     [
-        ("node-unhealthy", [{"fresh_timestamp": 13}, UNHEALTHY], False, True),
+        ("node-unhealthy", [UNHEALTHY, SERVES], False, True),
         ("node-unhealthy", [SERVES, UNHEALTHY], False, True),
         ("node-unhealthy", [UNHEALTHY, UNHEALTHY], True, False),
         ("node-unhealthy", [UNHEALTHY, SKIPPED], False, False),
         ("node-unhealthy", [UNHEALTHY, {"unreachable": True}], False, False),
-        ("node-unhealthy", [UNHEALTHY, {"failed": True, "code": "node-still-running"}], False, False),
+        ("node-unhealthy", [UNHEALTHY, {**UNHEALTHY, "code": "node-still-running"}], False, False),
         ("node-not-on-timelock", [SERVES, SERVES], False, False),
         ("hook-failed", [SERVES, SERVES], False, False),
     ],

@@ -61,7 +61,9 @@ def tasks(name):
 def entries(way):
     """The entries of a way's file that belong to a step."""
     (file,) = steps.steps_for_role(way)["files"]
-    return [entry for entry in tasks(f"{file}.yml") if "timelock_step" in entry.get("vars", {})]
+    recover, own = "failure/recover.yml", tasks(f"{file}.yml")
+    own = [one for entry in own for one in (tasks(recover) if recover in entry.values() else [entry])]
+    return [entry for entry in own if "timelock_step" in entry.get("vars", {})]
 
 
 @pytest.mark.parametrize("way", steps.PROCEDURES)

@@ -103,8 +103,14 @@ def test_a_node_is_not_gone_while_anybody_listens_on_its_port_or_is_connected_to
     held.start(OTHER, "stranger", has=(CONNECTED,))
     assert refused(prove, held, store).code == "kvs-session-open"
     held.end(OTHER)
+    held.start(OTHER, "stranger", has=(LISTENING, CONNECTED))
+    refusal = refused(prove, held)
+    assert refusal.code == "port-still-open" and f"process {OTHER} (stranger)" in refusal.found
+
+
+def test_it_is_gone_beside_a_program_on_its_port_that_is_proved_to_be_another(held):
     held.start(OTHER, "stranger", has=(LISTENING,))
-    assert refused(prove, held).code == "port-still-open"
+    assert "only another program listens on 8080" in prove(held)[1]["detail"]
 
 
 def test_a_hold_that_is_overwritten_during_the_proof_is_no_proof(held, monkeypatch):

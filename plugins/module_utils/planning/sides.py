@@ -1,0 +1,153 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""On which side each node may live, by the record; and when a run goes on without a node that it cannot reach.
+
+A run writes a node's side into the record *before* it gives that node leave to start there, and HELD once it has proved
+the node gone. So the record speaks for a node that is absent.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+from typing import NamedTuple
+
+from ..bound import ACTIVE
+from ..refusal import Refusal
+from .ansible_errors import unread_host
+from .checks.record_checks import check_no_other_procedure
+from .facts import HELD, MIGRATE, MOVES, RENAME, REVERSE, TIMELOCK, Course, Node, Service
+from .starts import EMBEDDED, UNKNOWN, Standing, decide_starts, timelock_side
+
+NOT_WRITABLE = "config-not-writable"
+
+
+def side_of(node: Node) -> str:
+    """The side of a node's own file."""
+    return timelock_side(node.namespace) if node.own_mode == TIMELOCK else EMBEDDED
+
+
+def goal_of(service: Service) -> str:
+    """The side to which the request takes the service."""
+    request = service.request
+    if request.direction == REVERSE or request.rehearsal:
+        return EMBEDDED
+    return timelock_side(request.rename_to if request.direction == RENAME else service.namespace)
+
+
+def sides_now(service: Service) -> dict[str, str]:
+    """Where each node may live. Only the record knows what a held node was told, and may still obey."""
+    return {node.name: _side_now(service, node) for node in service.nodes}
+
+
+def _side_now(service: Service, node: Node) -> str:
+    noted = service.sides_on_record.get(node.name, UNKNOWN)
+    # Unless a rollback has proved it gone, such a node may have a block from before the invalidation.
+    if noted == EMBEDDED and not service.live and service.record.began != REVERSE:
+        noted = UNKNOWN
+    if not node.config:
+        return UNKNOWN if _belies(node, noted) else noted
+    own = side_of(node)
+    if node.mode == HELD:
+        return noted if node.is_held_and_down else own if noted in (HELD, own) and _is_in_use(service, own) else UNKNOWN
+    has_old_process = own != EMBEDDED and own == goal_of(service) and node.process.older_than_file
+    return own if noted == own or (_is_in_use(service, own) and not has_old_process) else UNKNOWN
+
+
+def _is_in_use(service: Service, side: str) -> bool:
+    """Whether the store lets nodes serve on ``side``."""
+    return service.live if side == EMBEDDED else service.invalidated
+
+
+def _belies(node: Node, noted: str) -> bool:
+    """Whether a node that has answered, though its configuration was not read, is not as the record has it."""
+    return bool(node.probe) and (noted == HELD or bool(node.probe.get("hold"))) and not node.is_held_and_down
+
+
+def is_open(service: Service) -> bool:
+    """Whether the unfinished run has taken all proofs that let nodes start at its goal, and they still hold."""
+    goal = goal_of(service)
+    if service.request.direction == REVERSE:
+        return service.live
+    is_noted = service.invalidated and bool(service.sides_on_record) and service.record.get("sides")["open"] == goal
+    return is_noted and all(side in (HELD, goal) for side in sides_now(service).values())
+
+
+def why_absent(node: Node) -> Refusal | None:
+    """Why no run can work on ``node``, if the cause lies with its host or its disk."""
+    if node.facts.get("unreachable") or (node.facts.get("failed") and node.facts.get("code") in (None, NOT_WRITABLE)):
+        return unread_host(node.name, node.facts)
+    problems = [] if node.config else node.facts.get("problems") or []
+    if [one["code"] for one in problems] == [NOT_WRITABLE]:
+        return Refusal(NOT_WRITABLE, f"{node.name}: {problems[0]['found']}", problems[0].get("do"))
+    return None
+
+
+def accounted_for(service: Service) -> list[str]:
+    """The nodes that need no new proof: they are held and gone on record, or can only live at the goal."""
+    request, record = service.request, service.record
+    if not record.unfinished or request.rehearsal or record.get("repair") or check_no_other_procedure(service):
+        return []
+    sides, goal = sides_now(service), goal_of(service)
+    if request.direction == MIGRATE and service.invalidated and record.is_ts(service.store["backup"]):
+        # All were gone when TS was read, and none has taken a block since.
+        unnoted = [node.name for node in service.nodes if not service.sides_on_record and not _belies(node, UNKNOWN)]
+        sides.update(dict.fromkeys(unnoted, goal))
+    # A node on TimeLock beside an active store means that the store has lost its invalidation.
+    has_lost = request.direction == MIGRATE and service.state == ACTIVE and not record.client_may_migrate
+    return [name for name, side in sides.items() if side == HELD or (side == goal and not has_lost)]
+
+
+class Presence(NamedTuple):
+    """The ``service`` as its plan is checked, which is without its absent nodes, and the ``course`` of the run."""
+
+    service: Service
+    course: Course
+
+
+def without_absent(service: Service, course_of: Callable[[Service], Course]) -> Presence:
+    """Leave out the nodes that no run can work on, if an unfinished run can start another one without them.
+
+    That is at its goal, or else where the service was. Otherwise they stay in, and the plan refuses them.
+    """
+    absent = {node.name: why for node in service.nodes if (why := why_absent(node))}
+    goes_on = service.record.unfinished and service.state and not check_no_other_procedure(service)
+    if absent and goes_on and service.request.direction in (MIGRATE, REVERSE, RENAME):
+        rest = replace(
+            service, nodes=tuple(node for node in service.nodes if node.name not in absent), absent=tuple(absent)
+        )
+        course, sides = course_of(rest), sides_now(service)
+        if course.todo in MOVES and _can_go_on(service, rest, {**absent, **course.left_out}):
+            return Presence(rest, replace(course, left_out={**absent, **course.left_out}))
+        held = tuple(node.name for node in rest.nodes if node.mode == HELD)
+        if course.todo in MOVES and held and _can_go_back(rest, sides):
+            return Presence(rest, replace(course, stop=held, watched=(), turns=(), left_out=absent, only_back=True))
+    return Presence(service, course_of(service))
+
+
+def _can_go_on(service: Service, rest: Service, left_out: Mapping[str, Refusal]) -> bool:
+    goal, known = goal_of(service), accounted_for(service)
+    # The run holds each node that it reaches, and proves it gone.
+    nodes = {node.name: Standing(serves=node.serves and side_of(node) == goal) for node in rest.nodes}
+    for name, why in left_out.items():
+        nodes[name] = Standing(UNKNOWN if name in rest.absent and name not in known else HELD, fault=why.found)
+    return bool(decide_starts(goal, nodes, quorum=quorum_to_go_on(rest)).now)
+
+
+def _can_go_back(rest: Service, sides: Mapping[str, str]) -> bool:
+    """Whether the held nodes may start as they were before the unfinished run."""
+    request, record = rest.request, rest.record
+    if request.direction == MIGRATE:
+        origin = EMBEDDED if rest.state == ACTIVE and not record.client_may_migrate else None
+    else:
+        is_untouched = rest.invalidated and not rest.renamed and record.began == request.direction
+        origin = timelock_side(record.get("namespace")) if is_untouched else None
+    nodes = {name: Standing(side, fault=name if name in rest.absent else None) for name, side in sides.items()}
+    return all(side_of(node) == origin for node in rest.read) and bool(decide_starts(origin, nodes).now)
+
+
+def quorum_to_go_on(service: Service) -> int:
+    """How many nodes it takes for a rollback to make the bound live: fewer would elect no leader."""
+    return service.quorum if service.request.direction == REVERSE and not service.live else 1

@@ -1,0 +1,137 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""How each node stands during a run, from its results so far: the input of planning/starts.py, and the record's."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Sequence
+
+from ..node.files.disk import FREE_SPACE
+from ..node.online import FREE_THE_PORT
+from ..planning.facts import HELD
+from ..planning.sides import NOT_WRITABLE
+from ..planning.starts import UNKNOWN, Standing, Starts, decide_starts
+from ..refusal import Refusal
+from ..run.operation import Result, went_wrong
+from .checks.migration import proofs_of_nodes, require_succeeded, why_failed
+from .given import Given
+
+_OF_ITS_OWN = (None, NOT_WRITABLE)
+"""The codes of failures that concern one node's host or disk, and say nothing against its hold. None is no answer."""
+
+_OF_ITS_FILES = ("config-changed", "config-missing")
+"""Of a held node they mean that its staged or kept file is damaged."""
+
+_DOES_NOT_SERVE = "node-unhealthy"
+"""The code of a node that has its new file, and no old process. After any other failure nobody knows what runs."""
+
+
+def was_told(result: Result) -> bool:
+    """Whether the task of this ``result`` was sent to its node."""
+    return bool(result) and not result.get("skipped")
+
+
+def dropped(given: Given) -> dict[str, Result]:
+    """The nodes that the run goes on without, each with its failure. The record stands in for their proofs."""
+    plan = given.plan
+    found = {node: plan.nodes_left_out[node] for node in plan.absent}
+    for node, result in (*given.by_node(given.staged).items(), *given.by_node(given.stopped).items()):
+        if node in plan.accounted_for and went_wrong(result) and result.get("code") in _OF_ITS_OWN:
+            found.setdefault(node, result)
+    return found
+
+
+def taking_part(given: Given, nodes: Iterable[str]) -> list[str]:
+    """Those of the ``nodes`` that are not dropped."""
+    without = dropped(given)
+    return [node for node in nodes if node not in without]
+
+
+def proofs_of(given: Given, nodes: Sequence[str], results: Sequence[Result]) -> list[Result]:
+    """Require that a task with these ``results`` has succeeded on each of the ``nodes``, and return their proofs."""
+    by_node = given.by_node(results)
+    return proofs_of_nodes(nodes, [by_node[node] for node in nodes])
+
+
+def prove_gone(given: Given) -> list[Result]:
+    """The proofs that every node is held and gone, except those that the record accounts for. Refuses without them."""
+    plan = given.plan
+    unproved = [node for node in plan.absent if plan.only_back or node not in plan.accounted_for]
+    require_succeeded(unproved, [plan.nodes_left_out[node] for node in unproved])
+    return proofs_of(given, taking_part(given, plan.nodes_to_stop), given.stopped)
+
+
+def outcomes(given: Given, results: Sequence[Result]) -> list[Result]:
+    """The ``results`` of a task, with the earlier failure of each node that was left out of it for that."""
+    failed = {node: one for node, one in given.by_node(given.configured).items() if went_wrong(one)}
+    earlier = {**failed, **given.plan.nodes_left_out, **dropped(given)}
+    return [one if was_told(one) else earlier.get(node, one) for node, one in given.by_node(results).items()]
+
+
+def first_failure(given: Given, results: Sequence[Result]) -> Refusal | None:
+    """Why a task has not succeeded on every node. A node that has failed comes before one that has only waited."""
+    told = sorted(zip(given.known.nodes, outcomes(given, results)), key=lambda one: not was_told(one[1]))
+    return next(filter(None, (why_failed(node, result) for node, result in told)), None)
+
+
+def sides_so_far(given: Given) -> dict[str, str]:
+    """Where each node may live, as far as the plan has read it and this run has proved it."""
+    goal, sides = given.known.goal, {node: given.plan.sides.get(node, UNKNOWN) for node in given.known.nodes}
+    for node, stop in given.by_node(given.stopped).items():
+        if any(proof["kind"] == "process" and proof["seen_before"] for proof in stop.get("proofs") or []):
+            sides[node] = HELD
+    for results in (given.configured, given.started):
+        for node, result in given.by_node(results).items():
+            if was_told(result):
+                harmless = (*_OF_ITS_OWN, _DOES_NOT_SERVE, *(_OF_ITS_FILES if sides[node] == HELD else ()))
+                sides[node] = UNKNOWN if went_wrong(result) and result.get("code") not in harmless else goal
+    return sides
+
+
+def standings(given: Given) -> dict[str, Standing]:
+    """Each node once the stop has been judged: it is then gone, or accounted for, or at the goal already."""
+    sides, found = sides_so_far(given), {}
+    configured, started = given.by_node(given.configured), given.by_node(given.started)
+    for node, result in zip(given.known.nodes, outcomes(given, given.started)):
+        failure = why_failed(node, result) if went_wrong(result) else None
+        found[node] = Standing(
+            side=sides[node] if was_told(configured[node]) or was_told(started[node]) else HELD,
+            serves=was_told(result) and not failure,
+            fault=failure.found if failure else None,
+            symptom=_symptom(result),
+        )
+    return found
+
+
+def _symptom(start: Result) -> str | None:
+    """The advice tells the kinds of a failed start apart. Its numbers may be a node's own."""
+    if start.get("code") != _DOES_NOT_SERVE or start.get("do") in (FREE_SPACE, FREE_THE_PORT):
+        return None
+    return re.sub(r"\d+", "", start["do"])
+
+
+def starts_at_goal(given: Given) -> Starts:
+    """Which nodes may get their new file, and be started with it, now."""
+    known = given.known
+    return decide_starts(known.goal, standings(given), known.has_first_node, known.plan.quorum)
+
+
+def sides_to_record(given: Given, nodes: Iterable[str] = (), side: str = HELD, is_open: bool = False) -> Result:
+    """The change of the record that must be made before ``nodes`` get leave to start on ``side``.
+
+    ``is_open`` says that all proofs for a start at the goal have been taken.
+    """
+    known = given.known
+    sides = {**sides_so_far(given), **dict.fromkeys(nodes, side)}
+    opened = known.goal if is_open or known.plan.is_open or given.read_back.nodes else None
+    timeline = known.plan.identity.get("timeline")
+    return {"sides": {"nodes": sides, "open": opened, "epoch": known.epoch, "timeline": timeline}}
+
+
+def leave_for_goal(given: Given, is_open: bool = False) -> Result:
+    """The same, for every node that this run may come to give its new file."""
+    nodes = [node for node in taking_part(given, given.known.nodes) if node not in given.plan.nodes_left_out]
+    return sides_to_record(given, nodes, given.known.goal, is_open)

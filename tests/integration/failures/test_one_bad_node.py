@@ -1,0 +1,209 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""One node of three has a fault that lasts. The other two serve, and once it is mended one command starts it alone."""
+
+from __future__ import annotations
+
+import contextlib
+import random
+import subprocess
+import threading
+
+import pytest
+
+from lab.service import Node
+from support import failed_starts
+from support.fleet import ACTIVE, Fleet, Run, fleet, lab
+from support.kills import kill_at
+from support.mounts import MAY_MOUNT, disk_of_its_own, filled
+from support.timelock_proxy import proxies
+from support.window_faults import behind_ssh
+
+__all__ = ["lab"]
+
+QUICK = {"timelock_quiet_seconds": 1}
+long = pytest.mark.long("faults")
+mounts = pytest.mark.skipif(not MAY_MOUNT, reason="a disk of its own can be mounted with CAP_SYS_ADMIN only")
+
+
+def write(services: Fleet, node: Node, own: dict, **variables: object) -> None:
+    def change(everything: dict) -> None:
+        everything["vars"].update(QUICK, **variables)
+        everything["children"]["atlasdb_services"]["children"][node.service.name]["hosts"][node.name].update(own)
+
+    services.write(change)
+
+
+def assert_costs_one_node(services: Fleet, run: Run, bad: Node, mode: str) -> None:
+    """The run has failed and names the node, which does not run. All others give timestamps."""
+    assert not run.ok and any(bad.name in line for line in run.verdict), run.tail
+    others = [node for node in services.nodes if node is not bad]
+    assert [(node.mode(), node.health()) for node in others] == [(mode, None)] * len(others), run.tail
+    assert bad.process() is None and all(node.fresh() for node in others)
+
+
+def start_alone(services: Fleet, run: Run, bad: Node) -> None:
+    """Type the run's command, which must restart no other node."""
+    others = {node: node.process() for node in services.nodes if node is not bad}
+    typed = services.type(run.commands[0])
+    assert typed.ok, typed.tail
+    assert {node: node.process() for node in others} == others
+
+
+def is_held(node: Node) -> bool:
+    return node.config_path.read_text().startswith("# held by")
+
+
+def remount(node: Node, how: str) -> None:
+    subprocess.run(["mount", "-o", f"remount,bind,{how}", node.config_path.parent], check=True)
+
+
+@contextlib.contextmanager
+def with_own_disk(lab, folder, position: int):
+    """A service of three, and its node whose configuration is on a small disk."""
+    with contextlib.ExitStack() as mounted, fleet(lab, folder, 3, rate=2) as services:
+        services.set(**QUICK)
+        mounted.callback(disk_of_its_own(services.nodes[position].config_path.parent))
+        yield services, services.nodes[position]
+
+
+def test_a_stranger_on_the_first_nodes_port_lives_and_is_named_and_the_next_node_is_the_first(lab, tmp_path):
+    with fleet(lab, tmp_path, 3, rate=2) as services, contextlib.ExitStack() as undone:
+        bad = services.nodes[0]
+        with services.paused("begin-restart_first") as run:
+            stranger = undone.enter_context(failed_starts.listener(bad.port))
+        assert stranger.poll() is None and f"process {stranger.pid} (" in " ".join(run.verdict), run.tail
+        undone.close()
+        assert_costs_one_node(services, run, bad, "timelock")
+        start_alone(services, run, bad)
+        services.assert_migrated()
+
+
+@long
+@mounts
+@pytest.mark.parametrize(("migration", "step"), [("manual", "restart_first"), ("automated", "own_migration")])
+def test_a_first_node_whose_disk_is_full_stays_held_and_the_others_serve_on_timelock(lab, tmp_path, migration, step):
+    with with_own_disk(lab, tmp_path, 0) as (services, bad):
+        services.set(timelock_migration=migration)
+        with services.paused(f"begin-{step}") as run:
+            make_room = filled(bad.config_path.parent)
+        assert_costs_one_node(services, run, bad, "timelock")
+        make_room()
+        start_alone(services, run, bad)
+        services.assert_migrated()
+
+
+@long
+@pytest.mark.parametrize(
+    ("playbook", "moment", "position", "mode"),
+    [
+        ("migrate.yml", "begin-read_back", 0, "timelock"),
+        ("migrate.yml", "begin-invalidate", 2, "timelock"),
+        ("migrate.yml", "begin-read", 1, "leader"),
+        ("reverse.yml", "begin-reverse_configure", 0, "leader"),
+        ("rename_namespace.yml", "begin-fast_forward", 1, "timelock"),
+    ],
+)
+def test_a_held_node_that_is_lost_after_a_run_was_killed_stays_held_until_it_is_back(
+    lab, tmp_path, playbook, moment, position, mode
+):
+    with fleet(lab, tmp_path, 3, rate=2) as services:
+        bad, lost = services.nodes[position], tmp_path / "lost"
+        write(services, bad, behind_ssh(lost))
+        options = ("-e", f"timelock_rename_to=new-{bad.service.name}") if playbook.startswith("rename") else ()
+        if playbook != "migrate.yml":
+            services.migrate()
+        kill_at(services, playbook, moment, *options)
+        lost.touch()
+        run = services.play(playbook, *options)
+        assert_costs_one_node(services, run, bad, mode)
+        assert is_held(bad)
+        lost.unlink()
+        if moment == "begin-read":  # it was not proved gone on record, so the others were put back
+            services.migrate()
+        else:
+            start_alone(services, run, bad)
+        (services.assert_as_before if playbook == "reverse.yml" else services.assert_migrated)()
+
+
+@long
+@mounts
+def test_a_rollback_goes_on_without_a_node_whose_disk_turns_read_only_once_it_is_held(lab, tmp_path):
+    with with_own_disk(lab, tmp_path, random.randrange(3)) as (services, bad):
+        services.migrate()
+        with services.paused("begin-reverse_configure", "--forks", "2", playbook="reverse.yml") as run:
+            remount(bad, "ro")
+        assert_costs_one_node(services, run, bad, "leader")
+        remount(bad, "rw")
+        start_alone(services, run, bad)
+        services.assert_as_before()
+
+
+@long
+def test_a_migration_rolls_back_if_timelock_answers_with_errors_before_any_node_was_on_it(lab, tmp_path):
+    broken = threading.Event()
+
+    def alter(target: str, status: int, body: bytes) -> tuple[int, bytes]:
+        return (500, b"{}") if broken.is_set() and "/timestamp" in target else (status, body)
+
+    with fleet(lab, tmp_path, 3, rate=2) as services, proxies(lab.settings.timelock_urls, alter) as urls:
+        services.set(**QUICK, timelock_server_urls=urls, timelock_timeout=5)
+        with services.paused("begin-read_back") as run:
+            broken.set()
+        assert "timelock-stuck" in run.codes and "the run has rolled back" in run.output, run.tail
+        services.assert_as_before()
+
+
+@long
+def test_a_rollback_leaves_a_node_held_that_was_added_after_the_migration(lab, tmp_path):
+    with fleet(lab, tmp_path, 3, rate=2) as services:
+        services.set(**QUICK)
+        added = random.choice(services.nodes)
+        embedded = added.config_path.read_bytes(), added.runtime_path.read_bytes()
+        services.migrate()
+        for folder in {added.config_path.parent, added.runtime_path.parent}:
+            for note in folder.glob(".*.timelock-*"):
+                note.unlink()
+        added.stop()
+        added.start()
+        added.wait_healthy()
+
+        run = services.play("reverse.yml")
+
+        assert_costs_one_node(services, run, added, "leader")
+        assert is_held(added) and "config-missing" in run.codes
+        added.config_path.write_bytes(embedded[0])
+        added.runtime_path.write_bytes(embedded[1])
+        added.config_path.with_name(f".{added.config_path.name}.timelock-held").unlink()
+        start_alone(services, run, added)
+        services.assert_as_before()
+
+
+@long
+def test_a_cause_that_two_nodes_show_is_not_tried_on_the_third_which_may_even_be_lost(lab, tmp_path):
+    with fleet(lab, tmp_path, 3, rate=2) as services:
+        (service,), lost = services.services, tmp_path / "lost"
+        *failing, third = service.nodes
+        write(services, third, behind_ssh(lost))
+        for node in failing:
+            failed_starts.fail(node)
+        with services.paused("begin-read_back") as run:
+            lost.touch()
+        assert_costs_one_node(services, run, third, "leader")
+        assert services.store(service)[0] == ACTIVE and is_held(third)
+        lost.unlink()
+        start_alone(services, run, third)
+        services.assert_as_before()
+
+
+@long
+def test_a_node_that_does_not_start_at_the_end_of_a_rehearsal_is_started_alone(lab, tmp_path):
+    with fleet(lab, tmp_path, 3, rate=2) as services:
+        bad = random.choice(services.nodes)
+        with services.paused("begin-start_as_before", playbook="rehearse.yml") as run:
+            failed_starts.break_start(bad)
+        assert_costs_one_node(services, run, bad, "leader")
+        failed_starts.mend(bad)
+        start_alone(services, run, bad)
+        services.assert_as_before()

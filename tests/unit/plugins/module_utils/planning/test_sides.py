@@ -1,0 +1,125 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""When the plan lets an unfinished run go on without a node."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
+
+NAMES = ["orders-1", "orders-2", "orders-3"]
+HELD, OLD, ORDERS, SHOP = "held", "embedded", "timelock:orders", "timelock:shop"
+ACTIVE, INVALIDATED = fleets.store, fleets.invalidated
+REVERSE, RENAME = {"direction": "reverse"}, {"direction": "rename", "rename_to": "shop"}
+RENAMING = {**RENAME, "renamed_from": "orders"}
+ON, BACK, REFUSED = "goes on", "puts the others back", "is refused"
+
+
+def live(**more):
+    return fleets.store(state="ambiguous", code="bound-ambiguous", reason="Guarded.", guarded=True, **more)
+
+
+def noted(*sides, **more):
+    return {"sides": {"nodes": dict(zip(NAMES, sides, strict=True)), "open": None, "epoch": 3, "timeline": 1, **more}}
+
+
+def plan(states, store, record, asked=None, change=lambda looks: None):
+    nodes = fleets.nodes(*(state.replace("lost", "held") for state in states))
+    for node, state in zip(nodes, states, strict=True):
+        node["look"]["config"]["quorum"] = 2
+        node["look"] = {"unreachable": True, "msg": "no route"} if state == "lost" else node["look"]
+    change([node["look"] for node in nodes])
+    found = store(record=fleets.record(**record))
+    running = [node["look"].get("probe", {}).get("process", {}).get("running") for node in nodes]
+    found["sessions"] = [one for one, runs in zip(found["sessions"], running, strict=True) if runs]
+    timelock = {"refusals": [], "namespaces": ["orders", "shop"]}
+    return plan_fleet(nodes, {"orders": found}, timelock, fleets.settings(**asked or {}))["services"]["orders"]
+
+
+def course_of(planned):
+    if planned["refusals"]:
+        assert planned["refusals"][0]["found"].startswith("orders-3"), planned["refusals"]
+        return REFUSED
+    assert planned["absent"] == list(planned["nodes_left_out"]) == NAMES[2:]
+    assert any(note.startswith("orders-3") for note in planned["notes"])
+    return BACK if planned["only_back"] else ON
+
+
+EMBEDDED_HELD, TIMELOCK_HELD = ("held", "held", "lost"), ("held timelock", "held timelock", "lost")
+
+
+@pytest.mark.parametrize(
+    ("states", "store", "record", "asked", "course"),
+    [
+        # A migration
+        (EMBEDDED_HELD, INVALIDATED, noted(HELD, HELD, HELD), None, ON),
+        (EMBEDDED_HELD, INVALIDATED, noted(ORDERS, ORDERS, ORDERS), None, ON),
+        (EMBEDDED_HELD, INVALIDATED, {}, None, ON),
+        (EMBEDDED_HELD, INVALIDATED, {"numbers": {}}, None, REFUSED),
+        (EMBEDDED_HELD, INVALIDATED, noted(OLD, OLD, OLD), None, REFUSED),
+        (("timelock", "timelock", "lost"), INVALIDATED, noted(ORDERS, ORDERS, ORDERS), None, REFUSED),
+        (EMBEDDED_HELD, ACTIVE, noted(HELD, HELD, HELD), None, ON),
+        (EMBEDDED_HELD, ACTIVE, noted(OLD, OLD, OLD), None, BACK),
+        (EMBEDDED_HELD, ACTIVE, noted(HELD, HELD, ORDERS), None, REFUSED),
+        (EMBEDDED_HELD, ACTIVE, {}, None, REFUSED),
+        (EMBEDDED_HELD, ACTIVE, noted(HELD, HELD, HELD, epoch=2), None, REFUSED),
+        (EMBEDDED_HELD, ACTIVE, noted(HELD, HELD, HELD, timeline=0), None, REFUSED),
+        (("leader", "leader", "lost"), ACTIVE, noted(OLD, OLD, OLD), None, REFUSED),
+        (("leader", "leader", "lost"), ACTIVE, {**noted(OLD, OLD, HELD), "unfinished": False}, None, REFUSED),
+        (EMBEDDED_HELD, ACTIVE, noted(HELD, HELD, HELD), {"rehearsal": "whole"}, BACK),
+        # A rollback
+        (EMBEDDED_HELD, INVALIDATED, noted(ORDERS, ORDERS, HELD), REVERSE, ON),
+        (EMBEDDED_HELD, INVALIDATED, noted(HELD, HELD, ORDERS), REVERSE, REFUSED),
+        (EMBEDDED_HELD, INVALIDATED, noted(OLD, OLD, OLD), REVERSE, REFUSED),
+        (EMBEDDED_HELD, INVALIDATED, {}, REVERSE, REFUSED),
+        (TIMELOCK_HELD, INVALIDATED, {**REVERSE, **noted(OLD, OLD, OLD)}, REVERSE, ON),
+        (TIMELOCK_HELD, INVALIDATED, {**REVERSE, **noted(ORDERS, ORDERS, ORDERS)}, REVERSE, BACK),
+        # A rename
+        (TIMELOCK_HELD, INVALIDATED, {**RENAMING, **noted(HELD, HELD, HELD)}, RENAME, ON),
+        (TIMELOCK_HELD, INVALIDATED, {**RENAMING, **noted(SHOP, SHOP, SHOP)}, RENAME, ON),
+        (TIMELOCK_HELD, INVALIDATED, {**RENAMING, **noted(ORDERS, ORDERS, ORDERS)}, RENAME, BACK),
+        (
+            ("timelock down seen shop", "held timelock", "lost"), INVALIDATED, {**RENAMING, **noted(SHOP, SHOP, SHOP)},
+            {**RENAME, "rename_to": "orders"}, REFUSED,
+        ),
+    ],
+)  # fmt: skip
+def test_the_record_speaks_for_a_node_that_cannot_be_reached(states, store, record, asked, course):
+    assert course_of(plan(states, store, record, asked)) == course
+
+
+@pytest.mark.parametrize(("is_intact", "course"), [(True, ON), (False, REFUSED)])
+def test_so_it_does_for_one_that_cannot_be_written_to_unless_its_hold_is_seen_to_be_gone(is_intact, course):
+    def make_read_only(looks):
+        looks[2].update(config=None, problems=[{"code": "config-not-writable", "found": "It is read-only."}])
+        looks[2]["probe"]["hold_intact"] = is_intact
+
+    assert course_of(plan(("held",) * 3, INVALIDATED, noted(HELD, HELD, HELD), change=make_read_only)) == course
+
+
+@pytest.mark.parametrize(
+    ("third", "opened", "stopped"),
+    [("held timelock", SHOP, NAMES[2:]), ("held timelock", None, NAMES), ("timelock down seen", SHOP, NAMES)],
+)
+def test_a_rename_leaves_nodes_serving_only_if_none_can_have_used_the_old_namespace_since(third, opened, stopped):
+    record = {**RENAMING, **noted(SHOP, SHOP, SHOP, open=opened)}
+    planned = plan(("timelock shop", "timelock shop", third), INVALIDATED, record, RENAME)
+    assert (planned["todo"], planned["nodes_to_stop"]) == ("rename", stopped)
+
+
+def test_a_rollback_whose_bound_is_live_takes_a_held_node_along_and_stops_no_other():
+    planned = plan(("leader", "leader", "held timelock"), live, {**REVERSE, **noted(OLD, OLD, HELD)}, REVERSE)
+    assert (planned["todo"], planned["nodes_to_stop"]) == ("reverse", NAMES[2:]), planned["refusals"]
+
+
+@pytest.mark.parametrize(("lacking", "todo", "left_out"), [(1, "reverse", NAMES[:1]), (2, "refused", [])])
+def test_a_rollback_leaves_nodes_without_a_former_file_held_if_the_others_can_elect_a_leader(lacking, todo, left_out):
+    def add_later(looks):
+        for look in looks[:lacking]:
+            look["config"].update(former=False, quorum=1)
+
+    planned = plan(("timelock",) * 3, INVALIDATED, {"unfinished": False, "holder": None}, REVERSE, add_later)
+    assert (planned["todo"], list(planned["nodes_left_out"]), planned["nodes_to_stop"]) == (todo, left_out, NAMES)
