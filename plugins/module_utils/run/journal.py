@@ -16,7 +16,7 @@ import os
 import socket
 import time
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from datetime import datetime, timezone
 
 from .. import sizes
@@ -148,12 +148,16 @@ def append(path: str, line: dict) -> None:
     descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o600)
     try:
         with _in_turn(descriptor):
-            text = json.dumps({"time": _iso(time.time()), **line}, default=str)
-            os.write(descriptor, f"{text}\n".encode())
+            os.write(descriptor, as_bytes(line))
         if "effect" in line:
             os.fsync(descriptor)
     finally:
         os.close(descriptor)
+
+
+def as_bytes(line: dict) -> bytes:
+    """``line`` with the time, as a journal has it."""
+    return f"{json.dumps({'time': _iso(time.time()), **line}, default=str)}\n".encode()
 
 
 def _as_an_option(path: str) -> str:
@@ -190,14 +194,19 @@ def read(path: str, service: str | None = None) -> list:
     journal past its limit.
     """
     named = b"" if service is None else json.dumps(service).encode()
-    lines = []
     try:
         with sizes.opened(_as_an_option(path), sizes.JOURNAL) as file:
-            for text in (text for text in file if named in text):
-                with contextlib.suppress(ValueError, RecursionError):
-                    lines.append(json.loads(text.decode(errors="replace")))
+            return parse(text for text in file if named in text)
     except FileNotFoundError:
         return []
+
+
+def parse(texts: Iterable[bytes]) -> list:
+    """The lines of a journal that are whole."""
+    lines = []
+    for text in texts:
+        with contextlib.suppress(ValueError, RecursionError):
+            lines.append(json.loads(text.decode(errors="replace")))
     return [line for line in lines if isinstance(line, dict) and all(key in line for key in _OF_EVERY_LINE)]
 
 

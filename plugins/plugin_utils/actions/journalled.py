@@ -20,7 +20,7 @@ from ...module_utils.printable import printable
 from ...module_utils.run import journal
 from ...module_utils.run.life_sign import Keeper
 from ...module_utils.run.operation import Result
-from ..output.last_screen import note_journal
+from ..output.last_screen import note_line
 
 _KEEPER = Keeper()
 """Ansible loads this file in its main process, together with the plan's action."""
@@ -66,7 +66,6 @@ class TaskJournal:
         return result
 
     def _around_effect(self, effect: str, who: dict[str, str], perform: Callable[[], Result]) -> Result:
-        note_journal(self.path, self.playbook)
         self._write(journal.entry(effect, who))
         # After an exception, such as a lost connection, it is unknown whether the effect happened.
         result = {"failed": True}
@@ -79,6 +78,7 @@ class TaskJournal:
         return result
 
     def _write(self, line: Result) -> None:
+        note_line(self.path, self.playbook, line)
         try:
             journal.append(self.path, line)
         except OSError as error:

@@ -5,35 +5,55 @@
 """The final message of a failed run, below Ansible's recap: how its services are, and what to type.
 
 Ansible loads a playbook's actions in its main process, then forks a worker for each task. A worker notes in shared
-memory the path of the journal that it writes to, and later the verdict's last screen, which the main process prints
-when it exits. After Ctrl-C or an error of its own there is no verdict, so it reads the journal and writes the report. A
-killed process does neither, and the next ``status.yml`` writes its report.
+memory each line of the journal, and later the verdict's last screen, which the main process prints when it ends. After
+a signal or an error of its own there is no verdict, so it goes by those lines, which a full disk cannot lose, and
+writes the report. After SIGKILL it does neither, and the next ``status.yml`` writes its report.
 """
 
 from __future__ import annotations
 
-import atexit
 import contextlib
+import fcntl
 import json
 import mmap
 import os
+import sys
+import tempfile
 
 from ansible import constants
 from ansible.plugins.loader import callback_loader
 from ansible.utils.display import Display
 
 from ...module_utils.printable import printable
+from ...module_utils.report.outage import DONE
 from ...module_utils.report.outcome import left_down
 from ...module_utils.run import journal
-from .command_line import command_for, to_type
+from .command_line import to_type
+from .exit_hook import before_exit
 from .run_reports import write_from_journal
 
+
+def _file_in_memory() -> int:
+    """A file without a name, to which all forks of this process can append."""
+    if hasattr(os, "memfd_create"):
+        descriptor = os.memfd_create("journal")
+    else:
+        descriptor, path = tempfile.mkstemp()
+        os.unlink(path)
+    fcntl.fcntl(descriptor, fcntl.F_SETFL, os.O_APPEND)
+    return descriptor
+
+
 _NOTE = mmap.mmap(-1, 1 << 16)
+_LINES = _file_in_memory()
 
 
-def note_journal(path: str, playbook: str) -> None:
-    """Remember the journal's ``path``, and the playbook that resumes its run, such as ``migrate.yml``."""
-    _remember({"journal": path, "playbook": playbook})
+def note_line(path: str, playbook: str, line: dict) -> None:
+    """Remember a ``line`` of the journal at ``path``, and the run's playbook, such as ``migrate.yml``."""
+    with contextlib.suppress(OSError):
+        os.write(_LINES, journal.as_bytes(line))
+    if "effect" in line:
+        _remember({"journal": path, "run": line["run"], "playbook": playbook})
 
 
 def note_verdict(screen: list[str]) -> None:
@@ -47,47 +67,66 @@ def _remember(noted: dict) -> None:
         _NOTE[: len(text)] = text
 
 
-@atexit.register
 def _say() -> None:
     noted = json.loads(_NOTE[: _NOTE.find(b"\0", 0)] or b"{}")
     if "journal" in noted:
-        _say_without_verdict(os.path.expanduser(os.path.expandvars(noted["journal"])), noted["playbook"])
+        written = journal.parse(os.pread(_LINES, os.fstat(_LINES).st_size, 0).splitlines())
+        lines = [line for line in written if line["run"] == noted["run"]]
+        folder = os.path.dirname(os.path.expanduser(os.path.expandvars(noted["journal"])))
+        headline, *rest = interruption_message(lines, noted["playbook"])
+        _show([headline, *_report(folder, lines), *rest])
     # Another callback has shown the verdict in its own way, which may be one JSON document.
     elif noted.get("screen") and prints_like_the_default_callback():
-        Display().display("\n".join(noted["screen"]), color=constants.COLOR_ERROR)
+        _show(noted["screen"])
 
 
-def _say_without_verdict(path: str, playbook: str) -> None:
+before_exit(_say)
+
+
+def _report(folder: str, lines: list) -> list[str]:
+    """Write the report, and say where it is. The services that are down are printed whatever becomes of it."""
     try:
-        lines = journal.read(path)
-    except OSError:
-        lines = []
-    if not lines:
-        unknown = f"The run has no journal. To see whether a service is down, type: {command_for('status.yml')}"
-        Display().display(printable(unknown), color=constants.COLOR_WARN)
-        return
-    said = interruption_message(lines, playbook)
-    # The services that are down are printed even if the report fails.
-    with contextlib.suppress(Exception):
-        report = write_from_journal(os.path.dirname(path), lines)
-        # The command to type stays last.
-        said[1:1] = [f"Its report: {report}"] if said and report else []
-    for line in said:
-        Display().display(printable(line), color=constants.COLOR_ERROR)
+        page = write_from_journal(folder, lines)
+    except Exception as error:
+        return [f"Its report could not be written: {getattr(error, 'strerror', None) or type(error).__name__}."]
+    return [f"Its report: {page}"] if page else []
+
+
+def _show(lines: list[str]) -> None:
+    """Print ``lines``, to standard error if the output is gone, as after Ctrl-C to ``| tee``, or its disk is full."""
+    text = "\n".join(map(printable, lines))
+    try:
+        Display().display(text, color=constants.COLOR_ERROR)
+        sys.stdout.flush()
+    except (OSError, RuntimeError):
+        with contextlib.suppress(OSError):
+            os.write(2, f"{text}\n".encode())
 
 
 def interruption_message(lines: list, playbook: str) -> list[str]:
-    """The final message for a run with the journal ``lines``; empty if the run left no node down."""
-    said = [
-        f"{name}: told to stop, and not seen to serve since {_time(left['since'])}: {', '.join(left['nodes'])}."
-        for name, left in left_down(lines).items()
-    ]
+    """The final message for a run that has no verdict, by the ``lines`` of its journal."""
+    down, said = left_down(lines), []
+    for name, own in journal.by_service(lines).items():
+        if name in down:
+            since, nodes = _time(down[name]["since"]), ", ".join(down[name]["nodes"])
+            said.append(f"{name}: told to stop, and not seen to serve since {since}: {nodes}.")
+        elif _is_unfinished(own):
+            said.append(f"{name}: begun, and not finished. No node that this run has stopped is still down.")
     if not said:
-        return []
+        return ["The run has ended before its verdict.", *to_type("status.yml", "To see how the services are")]
     # A run that has begun its own rollback goes on by another command.
     if any(line.get("step") == "prepare_back" for line in lines):
         playbook = "status.yml"
-    return ["The run has ended in the middle, and put nothing back.", *said, *to_type(playbook, "To go on")]
+    return ["The run has ended in the middle.", *said, *to_type(playbook, "To go on")]
+
+
+def _is_unfinished(lines: list) -> bool:
+    """Whether the run has begun with the service of these ``lines``, and has not released its lock."""
+    effects = [line for line in lines if "effect" in line]
+    if not any(line["came"] in DONE for line in effects):
+        return False
+    last = effects[-1]
+    return not (last["effect"] == journal.EFFECTS["handover_record"] and last["came"] in DONE and "holder" not in last)
 
 
 def prints_like_the_default_callback() -> bool:

@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import last_screen as module
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.last_screen import interruption_message
 
 SERVES = [{"kind": "serving"}]
@@ -32,28 +31,36 @@ STOPPED = [line(1, "o-1", "stop", "begun"), line(2, "o-2", "stop", "begun"), lin
     ],
 )
 def test_each_service_that_is_down_is_named_with_its_nodes_and_since_when(then, left):
-    said = interruption_message(
-        [*STOPPED, *then, line(3, "u-1", "record", "changed", "prepare", "users")], "repair.yml"
-    )
+    said = interruption_message([*STOPPED, *then, line(3, "u-1", "record", "changed", "report", "users")], "repair.yml")
     since = "02" if left == "o-2" else "01"
     assert said[1] == f"orders: told to stop, and not seen to serve since 2026-12-21T01:02:{since}Z: {left}."
     assert said[2:] == ["To go on, type:", "ansible-playbook atlasdb.timelock.repair"]
 
 
-def test_nothing_is_said_where_no_node_is_down():
-    up = [line(20, node, "start", "changed", "restart_others", proofs=SERVES) for node in ("o-1", "o-2")]
-    assert interruption_message([*STOPPED, *up], "migrate.yml") == interruption_message([], "migrate.yml") == []
+LOCKED = line(0, "o-1", "record", "changed", "prepare", holder={"run_id": "run"})
+UP = [line(20, node, "start", "changed", "restart_others", proofs=SERVES) for node in ("o-1", "o-2")]
+
+
+@pytest.mark.parametrize("then", [[], [*STOPPED, *UP], [*STOPPED, *UP, line(21, "o-1", "record", "begun", "report")]])
+def test_a_service_whose_lock_is_not_released_is_unfinished_though_no_node_is_down(then):
+    assert interruption_message([LOCKED, *then], "migrate.yml")[1].startswith("orders: begun, and not finished.")
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [
+        [LOCKED, *STOPPED, *UP, line(21, "o-1", "record", "changed", "report")],
+        [{**LOCKED, "came": "refused"}],
+    ],
+    ids=["finished", "locked by another run"],
+)
+def test_a_run_that_has_left_nothing_unfinished_sends_to_the_status(lines):
+    assert interruption_message(lines, "migrate.yml")[1:] == [
+        "To see how the services are, type:",
+        "ansible-playbook atlasdb.timelock.status",
+    ]
 
 
 def test_an_outage_that_began_in_an_earlier_run_is_not_dated_by_this_one():
     again = [line(1, "o-1", "stop", "begun"), line(2, "o-1", "stop", "unchanged")]
     assert "since an earlier run: o-1" in interruption_message(again, "migrate.yml")[1]
-
-
-@pytest.mark.parametrize("folder", ["a file", "nothing"])
-def test_a_run_that_could_write_no_journal_says_how_to_see_what_is_down(monkeypatch, tmp_path, capsys, folder):
-    (tmp_path / "a file").touch()
-    monkeypatch.setattr(module, "_NOTE", bytearray(8192))
-    module.note_journal(str(tmp_path / folder / "run.jsonl"), "migrate.yml")
-    module._say()
-    assert "atlasdb.timelock.status" in capsys.readouterr().out

@@ -1,0 +1,66 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A run that a signal ends says what is down, and its command brings that up without a wait for nothing."""
+
+from __future__ import annotations
+
+import os
+import signal
+
+import pytest
+
+from lab.callback.breakpoints import moment_of
+from procedures.test_wide_service import AWAIT, ONE_FORK, PATIENT, TELL, Gate
+from support import mounts
+from support.fleet import Fleet, Run, fleet, lab
+
+__all__ = ["lab"]
+
+
+def ended_by(number: signal.Signals, run: Run) -> Run:
+    os.kill(run.process.pid, number)
+    assert run.wait().process.returncode == (99 if number == signal.SIGINT else -number), run.tail
+    assert "Traceback" not in run.output, run.tail
+    return run
+
+
+def named_as_down(services: Fleet, run: Run) -> list[str]:
+    (line,) = [line for line in run.last_screen if line.startswith(f"{services.services[0].name}: told to stop")]
+    return sorted(line.rpartition(": ")[2].rstrip(".").split(", "))
+
+
+@pytest.mark.skipif(not mounts.MAY_MOUNT, reason="needs a mount")
+def test_a_cancelled_job_with_a_full_disk_and_then_a_closed_terminal_each_say_what_is_down(lab, tmp_path):
+    with fleet(lab, tmp_path, 3, rate=2) as services:
+        (_first, *others), gate = services.nodes, Gate(tmp_path, services.nodes)
+        services.set(**PATIENT)
+        services.reports.mkdir()
+        unmount = mounts.disk_of_its_own(services.reports)
+        try:
+            mounts.filled(services.reports)
+            cancelled = services.begin("migrate.yml", breakpoints=("begin-read",))
+            cancelled.wait_at("begin-read")
+            ended_by(signal.SIGTERM, cancelled)
+        finally:
+            unmount()
+        assert named_as_down(services, cancelled) == [node.name for node in services.nodes]
+        assert "Its report could not be written: No space left on device." in cancelled.last_screen, cancelled.tail
+
+        before, told = (moment_of("before", "restart_others", task) for task in (TELL, AWAIT))
+        closed = services.begin("migrate.yml", *ONE_FORK, "-e", "token=hunter2", breakpoints=(before, told))
+        closed.wait_at(before)
+        with gate.closed():
+            closed.go_on(before)
+            closed.wait_at(told)
+            gate.await_all("start", others)
+            ended_by(signal.SIGHUP, closed)
+        assert named_as_down(services, closed) == [node.name for node in others]
+        assert "add -e token as before:" in closed.tail and "hunter2" not in closed.output
+        assert services.report()[0]["services"][services.services[0].name]["end"]["outcome"] == "failed"
+
+        assert closed.commands[0].endswith("--forks 1")
+        typed = services.type(closed.commands[0])
+        assert typed.ok, typed.tail
+        services.assert_migrated()

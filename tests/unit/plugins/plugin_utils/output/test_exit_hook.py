@@ -1,0 +1,57 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A run has its last word once, after its workers have ended, whichever signals end it."""
+
+from __future__ import annotations
+
+import signal
+import subprocess
+import sys
+from signal import SIGHUP, SIGINT, SIGTERM
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import exit_hook
+
+RUN = """
+import multiprocessing, runpy, signal, sys, time
+
+def as_ansible_does(number, frame):
+    signal.signal(number, signal.SIG_DFL)
+    raise KeyboardInterrupt
+
+def last_word():
+    signal.raise_signal(int(sys.argv[3]))
+    print("the worker lives" if worker.is_alive() else "the last word", flush=True)
+
+worker = multiprocessing.get_context("fork").Process(target=time.sleep, args=(60,))
+worker.start()
+signal.signal(signal.SIGINT, as_ansible_does)
+signal.signal(signal.SIGTERM, as_ansible_does)
+signal.signal(signal.SIGHUP, getattr(signal, sys.argv[4]))
+runpy.run_path(sys.argv[1])["before_exit"](last_word)
+try:
+    signal.raise_signal(int(sys.argv[2]))
+except KeyboardInterrupt:
+    sys.exit(99)
+"""
+NO_SIGNAL = signal.SIGWINCH
+
+
+@pytest.mark.parametrize(
+    ("first", "during_the_last_word", "on_hangup", "status"),
+    [
+        (NO_SIGNAL, NO_SIGNAL, "SIG_DFL", 0),
+        (SIGINT, NO_SIGNAL, "SIG_DFL", 99),
+        (SIGINT, SIGINT, "SIG_DFL", -SIGINT),
+        (SIGINT, SIGTERM, "SIG_DFL", -SIGTERM),
+        (SIGTERM, SIGTERM, "SIG_DFL", -SIGTERM),
+        (SIGHUP, SIGHUP, "SIG_DFL", -SIGHUP),
+        (SIGHUP, SIGHUP, "SIG_IGN", 0),
+    ],
+)
+def test_the_last_word_is_said_once_and_the_status_is_the_signals(first, during_the_last_word, on_hangup, status):
+    arguments = [exit_hook.__file__, str(first.value), str(during_the_last_word.value), on_hangup]
+    run = subprocess.run([sys.executable, "-c", RUN, *arguments], capture_output=True, text=True, check=False)
+    assert (run.stdout, run.stderr, run.returncode) == ("the last word\n", "", status)
