@@ -10,7 +10,7 @@ from collections.abc import Mapping
 
 from ansible.utils.display import Display
 
-from ..module_utils.operations.fleet_plan import fleet_plan
+from ..module_utils.operations.fleet_plan import fleet_plan, viewpoint_of
 from ..module_utils.planning.checks.kept_plan import parse_plan
 from ..module_utils.planning.checks.reach_checks import is_of_reach
 from ..module_utils.planning.outputs.plan_lines import hook_warnings, shown_table
@@ -18,6 +18,7 @@ from ..module_utils.planning.outputs.workflow import JOB, refuse_job
 from ..module_utils.printable import printable
 from ..module_utils.proofs import boot_id
 from ..module_utils.refusal import Refusal
+from ..module_utils.route import Viewpoint
 from ..module_utils.run.operation import Call
 from ..plugin_utils.actions.operation_action import OperationAction
 from ..plugin_utils.inventory.internal_variables import refuse_internal, refuse_left_in_the_inventory
@@ -69,6 +70,10 @@ class ActionModule(OperationAction):
         warnings += report_warnings(task_vars, self._value_of)
         warnings += hook_warnings(self._task.args.get("nodes") or [], result["services"])
         return {**result, "table": [*shown_table(result), *warnings]}
+
+    def viewpoint(self, task_vars: dict) -> Viewpoint:
+        """That of the first workload, whichever host runs the task."""
+        return viewpoint_of(self._task.args.get("nodes") or []) or super().viewpoint(task_vars)
 
     def _look_at_inventory(self, task_vars: dict) -> list[Place]:
         """Add to each node the services that it is assigned to. Return the places that set the nodes' variables.

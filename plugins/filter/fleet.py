@@ -235,8 +235,9 @@ def _of_manager(variables):
 
 def _of_workload(variables: Mapping) -> dict:
     """A workload is a machine of its own, although Ansible's connection to it is local."""
-    names = ("atlasdb_kubernetes_context", "atlasdb_kubernetes_namespace", "atlasdb_service_unit")
-    return {"workload": "/".join(filter(None, (_text(variables, name) for name in names))), "is_local": False}
+    context, namespace = (_text(variables, f"atlasdb_kubernetes_{name}") for name in ("context", "namespace"))
+    workload = "/".join(filter(None, (context, namespace, _text(variables, "atlasdb_service_unit"))))
+    return {"workload": workload, "viewpoint": [context, namespace], "is_local": False}
 
 
 def _command(variables: Mapping, manager: str, verb: str) -> str:

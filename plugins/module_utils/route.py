@@ -2,15 +2,27 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The route from this process to key-value services and TimeLock: direct, or through a host that reaches them."""
+"""The route from this process to key-value services and TimeLock: direct, or through a host or a cluster."""
 
 from __future__ import annotations
 
+import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
+from typing import NamedTuple
 
 from . import addresses
 from .refusal import Refusal
+
+INTO_KUBERNETES = "timelock_via_kubernetes"
+"""The variable that names the namespaces into which the route leads."""
+
+
+class Viewpoint(NamedTuple):
+    """Where a workload's pods look names up. An empty text is what kubectl takes by itself; a host has no namespace."""
+
+    context: str
+    namespace: str | None
 
 
 class Route:
@@ -31,13 +43,18 @@ class Route:
         """A known obstacle on the route to ``port`` of ``host``, and advice for it, both as sentences."""
         return None
 
+    def seen_from(self, viewpoint: Viewpoint | None) -> Route:
+        """This route, with names that mean what they mean to the workload at ``viewpoint``, or with None to a host."""
+        return self
+
 
 _current = Route()
+_of_thread = threading.local()
 
 
 def current_route() -> Route:
-    """The route that this process takes, in all its threads."""
-    return _current
+    """The route that this process takes, in all its threads but those that look from another viewpoint."""
+    return getattr(_of_thread, "route", None) or _current
 
 
 @contextmanager
@@ -51,10 +68,20 @@ def using_route(route: Route) -> Iterator[None]:
         _current = before
 
 
+@contextmanager
+def looking_from(viewpoint: Viewpoint | None) -> Iterator[None]:
+    """In the block, this thread takes the route as it is seen from ``viewpoint``."""
+    _of_thread.route = _current.seen_from(viewpoint)
+    try:
+        yield
+    finally:
+        _of_thread.route = None
+
+
 def with_route_obstacle(refusal: Refusal, places: list[tuple[str, int]]) -> Refusal:
     """The ``refusal`` of a connection to ``places``, extended by the first known obstacle on the route to them."""
     for host, port in places:
-        found = _current.hindrance(host, port)
+        found = current_route().hindrance(host, port)
         if found:
             return Refusal(refusal.code, f"{refusal.found} {found[0]}", found[1])
     return refusal

@@ -51,7 +51,7 @@ class Lab:
     @classmethod
     def up(cls, folder: Path | str, services: list[ServiceSettings], **timelock: object) -> Lab:
         """Make a lab from nothing, and wait until every node is healthy; `timelock`: what Cluster takes.
-        PostgreSQL listens at its `address` too.
+        PostgreSQL listens at its `address` too, or `everywhere`.
 
         There is always a PostgreSQL, and the Cassandra clusters that the services name. What an earlier lab in this
         folder left is ended and removed first, whether it runs or was killed.
@@ -70,6 +70,8 @@ class Lab:
             settings = Settings(lab_id, str(_temporary_root() / f"atlasdb-lab-{lab_id}"))
             if "address" in timelock:
                 settings.postgres["host"] = timelock["address"]
+            if timelock.get("everywhere"):
+                settings.postgres["listen"] = "*"
             layout.write_settings(settings)
             try:
                 _make_public_folder(Path(settings.temporary))

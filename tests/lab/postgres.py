@@ -84,7 +84,8 @@ class Postgres:
         with open(self.log_path, "ab") as log:
             server = subprocess.Popen(
                 [self._binaries / "postgres", "-D", self.data, "-p", str(self.port),
-                 "-c", f"listen_addresses={self.host}", "-c", "unix_socket_directories=", "-c", "fsync=off",
+                 "-c", f"listen_addresses={self.settings.get('listen', self.host)}",
+                 "-c", "unix_socket_directories=", "-c", "fsync=off",
                  "-c", "full_page_writes=off", "-c", "shared_buffers=32MB",
                  "-c", f"max_connections={self.settings['max_connections']}",
                  "-c", "log_line_prefix=%m [%p] %u@%d app=%a "],

@@ -436,6 +436,7 @@ The nodes and their proofs:
     - *A node does not run*, and no run has seen it before, as after a migration by hand. No probe can prove it gone.
       Look on every host, and say so in `timelock_accept_unproven`.
     - *A pod was [not seen to end](kubernetes.md#if-something-interferes)*, in this run or an earlier one.
+    - *A workload on Cassandra* has [neither a fence nor `cassandra_nodes`](kubernetes.md#cassandra).
     - *Nobody has looked at a host of Cassandra.* Add it to `cassandra_nodes`, or make it reachable.
     - *A pooler* does not answer, or its host cannot be reached as root. Fix that, or put up a fence.
     - *A node's address is also that of another service's node, or stands in `timelock_kvs_known_clients`.* Its

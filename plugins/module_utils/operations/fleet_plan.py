@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from dataclasses import asdict
@@ -24,7 +25,7 @@ from ..planning.sessions.route import Asked, follow_nodes_to_store
 from ..planning.sessions.spare_poolers import Fleet, SparePoolers
 from ..proofs import boot_id
 from ..refusal import Refusal
-from ..route import current_route
+from ..route import INTO_KUBERNETES, Viewpoint, current_route, looking_from
 from ..run.holder import holder_gone, is_young
 from ..run.operation import Caller, Result, operation
 from ..stores.clients.pgbouncer import read_console
@@ -37,6 +38,7 @@ from .kvs_sessions_info import HOST_LOOKS, IGNORE_SESSIONS, KNOWN_CLIENTS
 from .timestamp_info import describe_store
 
 _AGAINST = ("fence-unsupported", "fence-denied")
+_UNREACHED = (STORE_AWAY, "timelock-unreachable")
 
 
 def fence_look(store: Store, kvs: dict, old: str | None, new: dict | None) -> dict:
@@ -165,10 +167,13 @@ def _look_at_store(named: dict, params: dict, ahead: dict, fleet: Fleet) -> dict
     """Everything that can be read from the store of one service."""
     kvs, new = named["kvs"], named["new_login"]
     view: dict = {"trust": trust_in(kvs), "known_clients": named["known_clients"]}
+    members = [node for node in params["nodes"] if node["service"] == named["service"]]
     try:
-        with closing(open_store(kvs)) as store:
-            nodes = [Node.of(node) for node in params["nodes"] if node["service"] == named["service"]]
-            of_ports = store.other_ports({split(end)[1] for node in nodes for end in node.process.connected})
+        with looking_from(viewpoint_of(members)), closing(open_store(kvs)) as store:
+            nodes = [Node.of(node) for node in members]
+            # Nobody sees the connections of a pod, so its configuration says which port it uses.
+            used = {kvs["thrift_port"] for node in nodes if node.workload and kvs.get("thrift_port")}
+            of_ports = store.other_ports(used | {split(end)[1] for node in nodes for end in node.process.connected})
             view.update(sessions_of(store, named["ignore_sessions"], params["host_looks"]))
             view.update(describe_store(store))
             view["replication"] += map(asdict, of_ports + store.hindrances())
@@ -181,8 +186,21 @@ def _look_at_store(named: dict, params: dict, ahead: dict, fleet: Fleet) -> dict
             view.update(follow_nodes_to_store(view, nodes, params["host_looks"], asked))
             view.update(SparePoolers(named["service"], view, nodes, fleet, asked).seen(named["poolers"]))
     except Refusal as refusal:
-        view["refusal"] = refusal
+        view["refusal"] = _with_way_into_cluster(refusal, members)
     return view
+
+
+def viewpoint_of(nodes: Sequence[Mapping]) -> Viewpoint | None:
+    """That of the first workload among ``nodes``."""
+    return next((Viewpoint(*node["viewpoint"]) for node in nodes if node.get("viewpoint")), None)
+
+
+def _with_way_into_cluster(refusal: Refusal, nodes: Sequence[Mapping]) -> Refusal:
+    """What pods reach and the controller does not may be in their cluster, unless the route has found it there."""
+    if refusal.code not in _UNREACHED or not viewpoint_of(nodes) or INTO_KUBERNETES in refusal.found:
+        return refusal
+    do = f"If it runs in the cluster, where only pods reach it, add its namespace to {INTO_KUBERNETES}."
+    return Refusal(refusal.code, refusal.found, f"{refusal.do} {do}")
 
 
 def _look_at_timelock(params: dict) -> dict:
@@ -193,7 +211,7 @@ def _look_at_timelock(params: dict) -> dict:
         silent = [f"{node['url']} {node['error']}" for node in seen["nodes"] if not node["reachable"]]
         return {**nothing, "namespaces": seen["namespaces"], "silent": silent, "ahead": clocks_ahead(seen)}
     except Refusal as refusal:
-        return {**nothing, "refusals": [refusal]}
+        return {**nothing, "refusals": [_with_way_into_cluster(refusal, params["nodes"])]}
 
 
 def _is_lost(params: dict) -> bool:

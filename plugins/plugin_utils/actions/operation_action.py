@@ -8,12 +8,14 @@ from __future__ import annotations
 
 from contextlib import ExitStack
 from functools import partial
+from typing import TYPE_CHECKING, Any
 
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
+from ansible.module_utils.common.validation import check_type_list
 
 from ...module_utils.printable import printable
 from ...module_utils.refusal import Refusal
-from ...module_utils.route import using_route
+from ...module_utils.route import INTO_KUBERNETES, Route, Viewpoint, using_route
 from ...module_utils.run.operation import Call, Caller, Result, attempt
 from ..supported_core import require_supported_core
 from .journalled import TaskJournal
@@ -21,6 +23,9 @@ from .node_action import COLLECTION
 from .reconnecting import Reconnecting
 from .ssh_route import SshRoute
 from .task_caller import TaskCaller
+
+if TYPE_CHECKING:
+    from .kubernetes_route import KubernetesRoute
 
 require_supported_core()
 
@@ -30,18 +35,25 @@ class OperationAction(Reconnecting):
 
     If the task is delegated to ``timelock_via``, the operation still runs here, and connects through that host. For any
     other host or user, the module itself runs, unless ``needs_the_delegate`` is False: an operation that reads only its
-    arguments always runs here.
+    arguments always runs here. What runs here also takes the route of ``timelock_via_kubernetes``.
     """
 
     operation = None
     needs_the_delegate = True
+
+    _into_cluster: KubernetesRoute | None = None
+    """All calls of a task share it, since it takes a start of kubectl."""
 
     _supports_check_mode = True
     _supports_async = False
 
     def run(self, tmp=None, task_vars=None):
         result = super().run(tmp, task_vars)
-        result.update(self.perform(task_vars))
+        try:
+            result.update(self.perform(task_vars))
+        finally:
+            if self._into_cluster:
+                self._into_cluster.close()
         return result
 
     def perform(self, task_vars: dict) -> dict:
@@ -54,12 +66,33 @@ class OperationAction(Reconnecting):
         journal = TaskJournal.of(task_vars, self._templar.template, check_mode)
         return TaskCaller(check_mode, journal, partial(self._run_call, task_vars))
 
+    def viewpoint(self, task_vars: dict) -> Viewpoint:
+        """From where the task sees the names of a cluster."""
+        context, namespace, manager = (
+            str(self._variable(task_vars, f"atlasdb_{name}") or "")
+            for name in ("kubernetes_context", "kubernetes_namespace", "service_manager")
+        )
+        return Viewpoint(context, namespace if manager == "kubernetes" else None)
+
+    def _variable(self, task_vars: dict, name: str) -> Any:
+        return task_vars.get(name) and self._templar.template(task_vars[name])
+
     def _run_call(self, task_vars: dict, call: Call) -> Result:
         if not (self.needs_the_delegate and self._is_elsewhere()):
-            return call.run(bool(self._task.check_mode))
-        via = task_vars.get("timelock_via") and self._templar.template(task_vars["timelock_via"])
+            return self._run_here(task_vars, Route(), call)
+        via = self._variable(task_vars, "timelock_via")
         is_via = via and via == self._task.delegate_to
-        return self._run_through(via, call) if is_via else self._on_the_delegate(task_vars, call)
+        return self._run_through(task_vars, via, call) if is_via else self._on_the_delegate(task_vars, call)
+
+    def _run_here(self, task_vars: dict, route: Route, call: Call) -> Result:
+        """Run the operation in this process. ``route`` leads to whatever is not in the cluster."""
+        if not self._into_cluster and (namespaces := self._variable(task_vars, INTO_KUBERNETES)):
+            from .kubernetes_route import KubernetesRoute  # no other run pays for this
+
+            named = [str(one).strip() for one in check_type_list(namespaces)]
+            self._into_cluster = KubernetesRoute(named, self.viewpoint(task_vars))
+        with using_route(self._into_cluster.beside(route) if self._into_cluster else route):
+            return call.run(bool(self._task.check_mode))
 
     def _is_elsewhere(self) -> bool:
         """Whether the task runs on another host or as another user.
@@ -70,7 +103,7 @@ class OperationAction(Reconnecting):
         as_another = self._play_context.become and (self._task.become or not self._task.delegate_to)
         return self._connection.transport != "local" or bool(as_another)
 
-    def _run_through(self, host: str, call: Call) -> dict:
+    def _run_through(self, task_vars: dict, host: str, call: Call) -> dict:
         """Run the operation here, with its connections forwarded through the delegate ``host``."""
         if self._connection.transport != "ssh":
             found = f"timelock_via is {host}, which Ansible reaches by {self._connection.transport}, and not by ssh."
@@ -82,8 +115,7 @@ class OperationAction(Reconnecting):
                 found = f"The run cannot connect through the host {host}: {printable(str(error)).rstrip('.')}."
                 do = "Make that host reachable (timelock_via names it), then run again."
                 return Refusal("node-lost", found, do).result()
-            with using_route(route):
-                return call.run(bool(self._task.check_mode))
+            return self._run_here(task_vars, route, call)
 
     def _on_the_delegate(self, task_vars: dict, call: Call) -> dict:
         """Run the module on the delegate.

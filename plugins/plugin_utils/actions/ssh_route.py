@@ -6,8 +6,7 @@
 
 Ansible's own plugin logs in, with all of the inventory's settings for that host. ssh keeps that login for a minute
 after its last use, for the next task. Each connection has an ``ssh -W`` of its own through it. So no list of addresses
-is needed beforehand, and no forwarding outlives its connection. Libraries connect to a port of the loopback network,
-which takes connections of this process alone, and keep the server's name for its certificate.
+is needed beforehand, and no forwarding outlives its connection.
 """
 
 from __future__ import annotations
@@ -17,11 +16,11 @@ import os
 import re
 import shlex
 import socket
-import stat
 import subprocess
 import threading
 import time
 from contextlib import suppress
+from functools import partial
 from typing import Any
 
 from ansible.errors import AnsibleError
@@ -30,14 +29,10 @@ from ansible.utils.path import makedirs_safe, unfrackpath
 from ...module_utils.addresses import joined, spelled
 from ...module_utils.route import Route
 from ..output.command_line import command_on
+from .forwarding import END_SECONDS, SILENCES, SILENT_SECONDS, Listeners
 
 KEPT_SECONDS = 60
-SILENT_SECONDS, SILENCES = 3, 3
-"""The keepalive interval and count after which a host is lost. By default ssh would wait forever."""
-END_SECONDS = 2.0
-"""How long a connection that is closed here may take to close at the other end."""
 TRIAL_SECONDS = 5
-_LOCAL = "127.0.0.1"
 _NOT_THERE = 255
 """The exit status when ssh itself fails, rather than the remote command."""
 _OF_WHOM = ("host", "port", "remote_user", "private_key_file", "ssh_args", "ssh_common_args", "ssh_extra_args")
@@ -62,8 +57,7 @@ class SshRoute(Route):
         self._login = os.path.join(folder, hashlib.sha256(settings.encode()).hexdigest()[:10])
         self._logging_in = threading.Lock()
         self._refused: tuple[float, AnsibleError | None] = (0.0, None)
-        self._listening = threading.Lock()
-        self._listeners: dict[tuple[str, int], socket.socket] = {}
+        self._listeners = Listeners()
         self._carriers: list[subprocess.Popen] = []
         self._forwards = True
 
@@ -72,11 +66,7 @@ class SshRoute(Route):
         return self
 
     def __exit__(self, *_error: object) -> None:
-        for listener in self._listeners.values():
-            # Without a shutdown, a closed listener keeps accepting in its thread.
-            with suppress(OSError):
-                listener.shutdown(socket.SHUT_RDWR)
-            listener.close()
+        self._listeners.close()
         deadline = time.monotonic() + END_SECONDS
         for carrier in self._carriers:
             try:
@@ -89,11 +79,7 @@ class SshRoute(Route):
             self._ssh("-O", "stop", "there")
 
     def end_of(self, host: str, port: int) -> tuple[str, int]:
-        with self._listening:
-            if (host, port) not in self._listeners:
-                listener = self._listeners[host, port] = socket.create_server((_LOCAL, 0))
-                threading.Thread(target=self._serve, args=(listener, host, port), daemon=True).start()
-            return self._listeners[host, port].getsockname()[:2]
+        return self._listeners.end_of((host, port), partial(self._carry, joined(host, port)))
 
     def addresses_of(self, host: str) -> list[str]:
         """Resolve ``host`` on the SSH host or, if that fails, on this machine."""
@@ -121,22 +107,11 @@ class SshRoute(Route):
         found = f"The route goes through {self._name}, which cannot reach {host} port {port}: {why}."
         return found, _ROUTE.format(self._name, command_on(self._name, shlex.join(trial)))
 
-    def _serve(self, listener: socket.socket, host: str, port: int) -> None:
-        """Forward each connection on ``listener`` to ``port`` of ``host``, until the listener is closed."""
-        while True:
-            try:
-                end, peer = listener.accept()
-            except OSError:
-                return
-            threading.Thread(target=self._carry, args=(end, peer, joined(host, port)), daemon=True).start()
-
-    def _carry(self, end: socket.socket, peer: tuple[str, int], target: str) -> None:
-        """Forward one connection. On failure, close it, as a server that goes down would."""
-        with end, suppress(AnsibleError, OSError):
-            if _is_ours(peer):
-                self._log_in()
-                command, both = self._command("-W", target, "there"), end.fileno()
-                self._carriers.append(subprocess.Popen(command, stdin=both, stdout=both, stderr=subprocess.DEVNULL))
+    def _carry(self, target: str, end: socket.socket) -> None:
+        with suppress(AnsibleError):
+            self._log_in()
+            command, both = self._command("-W", target, "there"), end.fileno()
+            self._carriers.append(subprocess.Popen(command, stdin=both, stdout=both, stderr=subprocess.DEVNULL))
 
     def _log_in(self) -> None:
         """Log in if needed. Raises AnsibleError if that fails, or if another thread's login failed during this call."""
@@ -193,17 +168,6 @@ class SshRoute(Route):
     def _run(self, *command: str) -> subprocess.CompletedProcess:
         """Run a command on the host, through ``_ssh``."""
         return self._ssh("there", shlex.join(command))
-
-
-def _is_ours(peer: tuple[str, int]) -> bool:
-    """Whether the connection from ``peer`` comes from this process. Any local user can connect to a local port."""
-    for name in os.listdir("/dev/fd"):
-        with suppress(OSError):
-            if stat.S_ISSOCK(os.fstat(int(name)).st_mode):
-                with socket.socket(fileno=os.dup(int(name))) as one:
-                    if one.getsockname() == peer:
-                        return True
-    return False
 
 
 _COME_BACK = "Make it reachable, then run again."

@@ -113,6 +113,11 @@ def _is_servers(value: Any) -> bool:
     return all(re.fullmatch(r"[\w.-]+|[0-9a-fA-F:.]+", host) for host, _port in servers)
 
 
+def _is_namespaces(value: Any) -> bool:
+    named = check_type_list(value) if _is_list(value) else [""]
+    return all(_is_text(one) and re.fullmatch(r"[a-z0-9-]+(\.svc\.[a-z0-9.-]+)?", str(one).strip()) for one in named)
+
+
 def _is_waves(value: Any) -> bool:
     try:
         return bool(sizes_of(value))
@@ -168,6 +173,7 @@ _WIDER = {
     "timelock_kvs_poolers": Kind("a list of host:port", _or_nothing(_is_servers), is_shown=False),
     "timelock_migration": _TEXT,  # The plan judges the choice.
     "timelock_protocol": Kind("http or https", _or_nothing(lambda value: str(value).lower() in ("http", "https"))),
+    "timelock_via_kubernetes": Kind("a list of namespaces of Kubernetes", _or_nothing(_is_namespaces)),
     "timelock_waves": Kind("a list of numbers from 1 up", _is_waves),
 }
 """In place of Ansible's validator too, which would refuse some values that work."""

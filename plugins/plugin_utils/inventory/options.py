@@ -49,7 +49,7 @@ OF_THE_PLAN = (
     "timelock_fresh", "timelock_history_hours", "timelock_lost", "timelock_repair", "timelock_skip_refused",
     "timelock_timeout", "timelock_validate_certs", "timelock_ca_path", "timelock_client_cert", "timelock_client_key",
     "timelock_rename_to", "timelock_server_version", "timelock_take_over_run", "timelock_waves",
-    "timelock_side_by_side", "timelock_protocol", "timelock_rehearse_rolling", *_WRITTEN,
+    "timelock_side_by_side", "timelock_protocol", "timelock_rehearse_rolling", "timelock_via_kubernetes", *_WRITTEN,
 )  # fmt: skip
 """The options that the plan of the whole fleet uses itself."""
 

@@ -17,6 +17,7 @@ timelock_client_key: ""
 timelock_validate_certs: true
 timelock_timeout: 30
 timelock_via: ""
+timelock_via_kubernetes: []
 timelock_delegate: "{{ timelock_via or 'localhost' }}"
 timelock_pipelining: true
 timelock_migration: manual

@@ -95,6 +95,15 @@ argument_specs:
           - A host of the inventory through which the controller reaches the stores and TimeLock, if it has
             no route of its own. The controller uses the host's sshd, with the login that Ansible has there. Clocks,
             packages and files stay those of the controller. Set it for all hosts.
+      timelock_via_kubernetes:
+        type: list
+        elements: str
+        default: []
+        version_added: 0.5.0
+        description:
+          - The namespaces of Kubernetes in which the stores and TimeLock run, if only pods reach them. The controller
+            then connects to their pods through the cluster's API, with C(kubectl). Set it for all hosts.
+          - Write V(NAMESPACE.svc.DOMAIN) if the cluster's domain is not C(cluster.local).
       timelock_delegate:
         type: str
         default: "{{ timelock_via or 'localhost' }}"

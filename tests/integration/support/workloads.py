@@ -80,6 +80,9 @@ class Workloads(Fleet):
         self.cluster = cluster
         self.workloads = list(services)
         self.user = ADMIN
+        self.network = cluster.inside
+        """Gives the block in which its playbooks begin."""
+
         self.own: dict[Workload, dict] = {workload: {} for workload in services}
         """More variables of each one's host, from the next writing of the inventory on."""
 
@@ -108,7 +111,8 @@ class Workloads(Fleet):
     def begin(self, playbook: str, *arguments: str, breakpoints: tuple[str, ...] = (), **settings: str) -> Run:
         login = self.cluster.environment(self.user)
         login["PATH"] = f"{self._folder / 'bin'}{os.pathsep}{login['PATH']}"
-        return super().begin(playbook, *arguments, breakpoints=breakpoints, **(login | settings))
+        with self.network():
+            return super().begin(playbook, *arguments, breakpoints=breakpoints, **(login | settings))
 
     def succeed(self, playbook: str, *arguments: str) -> Run:
         run = self.play(playbook, *arguments)

@@ -48,7 +48,8 @@ class PodTemplate:
         )  # fmt: skip
         if shape.pre_stop_seconds:
             service["lifecycle"] = {"preStop": {"sleep": {"seconds": shape.pre_stop_seconds}}}
-        spec = {"containers": [service], "volumes": [self._configuration(), *self._volumes()], "dnsPolicy": "Default"}
+        volumes = [self._configuration(), *self._volumes()]
+        spec: dict = {"containers": [service], "volumes": volumes, "dnsPolicy": "Default"}
         if shape.sidecar == PLAIN:
             spec["containers"].insert(0, self._container("metrics"))
         if shape.sidecar == NATIVE:
@@ -58,6 +59,8 @@ class PodTemplate:
             command = ["/bin/sh", "-c", _FAIL_AT_FIRST.format(failures=shape.init_failures)]
             spec.setdefault("initContainers", []).append(self._container("wait", command=command, volumeMounts=mounts))
             spec["volumes"].append({"name": "tries", "emptyDir": {}})
+        if shape.hosts:
+            spec["hostAliases"] = [{"ip": address, "hostnames": [name]} for name, address in shape.hosts]
         if shape.grace_seconds is not None:
             spec["terminationGracePeriodSeconds"] = shape.grace_seconds
         if shape.restricted:

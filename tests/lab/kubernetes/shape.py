@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from lab.layout import POSTGRES
+
 DEPLOYMENT, STATEFUL_SET = "Deployment", "StatefulSet"
 CONFIG_MAP, SECRET = "ConfigMap", "Secret"
 RECREATE, ON_DELETE = "Recreate", "OnDelete"
@@ -88,6 +90,10 @@ class Shape:
     """Its namespace enforces the Pod Security Standard `restricted`."""
     quota: Quota | None = None
     writer: Restarts | WritesBack | None = None
+    store: str = POSTGRES
+    """Or the name of a Cassandra cluster that the lab has."""
+    hosts: tuple[tuple[str, str], ...] = ()
+    """Names that its pods know, each with its address: the cluster has no DNS."""
 
     @property
     def has_leader_block(self) -> bool:

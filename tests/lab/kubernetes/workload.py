@@ -26,7 +26,8 @@ class Workload(Service):
     """Its `nodes` are none: pods come and go. It has a database, and is in the cluster once it is applied."""
 
     def __init__(self, cluster: Cluster, lab: Lab, namespace: str, name: str, shape: Shape):
-        super().__init__(lab.layout, "", ServiceSettings(name, "kubernetes", leader=shape.has_leader_block))
+        settings = ServiceSettings(name, "kubernetes", leader=shape.has_leader_block, store=shape.store)
+        super().__init__(lab.layout, "", settings)
         self.cluster = cluster
         self.namespace = namespace
         self.shape = shape

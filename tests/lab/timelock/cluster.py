@@ -32,11 +32,12 @@ class Cluster:
     leader_for_each: each namespace has a leader of its own, as with ``leader-mode: LEADER_PER_CLIENT``.
     clock_ahead: the seconds by which the wall clock of each node is wrong.
     address: where the nodes serve their clients.
+    everywhere: they serve them at every other address of their network too.
     """
 
     def __init__(self, folder, nodes=3, flavour="dropwizard", context_path="", tls=False,
                  max_clients=500, no_quorum_wait=6.4, leader_timeout=3.0, leader_for_each=False, clock_ahead=0,
-                 address=LOOPBACK):
+                 address=LOOPBACK, everywhere=False):
         self.folder = os.path.abspath(str(folder))
         self._settings_path = os.path.join(self.folder, "cluster.json")
         if os.path.exists(self._settings_path):
@@ -49,7 +50,7 @@ class Cluster:
             "id": secrets.token_hex(8), "flavour": flavour, "context_path": context_path, "tls": tls,
             "max_clients": max_clients, "no_quorum_wait": no_quorum_wait, "leader_timeout": leader_timeout,
             "leader_for_each": leader_for_each, "clock_ahead": clock_ahead, "nodes": [{} for _number in range(nodes)],
-            "address": address,
+            "address": address, "everywhere": everywhere,
         }
 
     @classmethod
@@ -208,8 +209,9 @@ class Cluster:
 
     def _listen(self, node):
         sockets, address = [], self._settings.get("address", LOOPBACK)
+        bound = "" if self._settings.get("everywhere") else address
         for name in PORTS:
-            listener = _bind(address if name == "application" else LOOPBACK, node.get(name) or ports.free_port())
+            listener = _bind(bound if name == "application" else LOOPBACK, node.get(name) or ports.free_port())
             node[name] = listener.getsockname()[1]
             sockets.append(listener)
         node["url"] = "{}://{}:{}{}".format(self._scheme, address, node["application"], self._settings["context_path"])

@@ -49,7 +49,6 @@ def _is_left_by_a_run(service: Service) -> bool:
 def _procedure(service: Service, node: Node) -> Iterator[Refusal]:
     request = service.request
     missing = (
-        (node.config["shared"]["store"] != "relational", "A service on Cassandra", "Take it out of the inventory."),
         (request.rehearsal == ROLLING, "A rolling rehearsal", "Rehearse it without timelock_rehearse_rolling."),
         (
             request.direction == MIGRATE and request.migration == AUTOMATED,

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Which sessions at PostgreSQL are those of a workload of Kubernetes, whose sockets nobody can list.
+"""Which sessions at a store are those of a workload of Kubernetes, whose sockets nobody can list.
 
 A session that is taken for a pod's, and is not, outlasts the pods. The check after the stop then finds it.
 """
@@ -24,7 +24,7 @@ _UNKNOWN_END = "0.0.0.0:0"
 
 
 def sockets_of_pods(store: Facts, nodes: Sequence[Node]) -> dict[str, list[Facts]]:
-    """For each workload its connections to the ``store``; none unless that shows every pod."""
+    """For each workload its connections to a ``store`` on PostgreSQL; none unless that shows every pod."""
     return {
         node.name: [{"local": joined(one["address"], one["port"]), "remote": _UNKNOWN_END} for one in _of(node, store)]
         for node in nodes
@@ -38,12 +38,22 @@ def with_sockets(node: Node, store: Facts) -> Node:
     return replace(node, process=replace(node.process, sockets=tuple(found))) if found else node
 
 
+def addresses_of_pods(node: Node) -> list[set[str]]:
+    """Those of each pod that runs; none for a host."""
+    return [set(map(spelled, addresses)) for addresses in node.workload.get("addresses", [])]
+
+
+def shows_each_pod(node: Node, sessions: Sequence[Facts]) -> bool:
+    """Whether each pod of the workload has one of the ``sessions``, from an address of its own."""
+    pods, shown = addresses_of_pods(node), {one["address"] for one in sessions}
+    return bool(pods) and all(addresses & shown for addresses in pods)
+
+
 def _of(node: Node, store: Facts) -> list[Facts]:
     """By the pods' addresses. Where those are translated, by name, if no pooler can lie between."""
-    pods = [set(map(spelled, addresses)) for addresses in node.workload["addresses"]]
+    pods = addresses_of_pods(node)
     sessions = [one for one in store["sessions"] if one["address"] and one["port"] is not None]
-    shown = {one["address"] for one in sessions}
-    if all(addresses & shown for addresses in pods):
+    if not pods or shows_each_pod(node, sessions):
         return [one for one in sessions if any(one["address"] in addresses for addresses in pods)]
     named = named_like_nodes(sessions, store["view"]["names"])
     return named if len(named) >= len(pods) and _goes_straight(node, store) else []

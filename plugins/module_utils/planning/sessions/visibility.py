@@ -17,9 +17,10 @@ from ...stores.clients.poolers import GROUP, is_loopback, ports_of, without_spar
 from ...stores.clients.sessions import HOSTS, NODES, STORE, strangers
 from ...stores.interface import IDLE_SESSIONS
 from ...stores.session_names import describe_sessions
-from ..facts import MIGRATE, MOVES, Course, Node, Service
+from ..facts import MIGRATE, MOVES, Course, Node, Service, asks_for_fence
 from . import others as other_sessions, spare_poolers
 from .others import is_postgres, note_ignored_sessions
+from .pods import addresses_of_pods, shows_each_pod
 from .route import local_ends_of
 
 _LOCALHOST = ("127.0.0.1", "::1")
@@ -99,6 +100,8 @@ def note_overlooked_clients(view: Mapping | None, names: list) -> str | None:
 def _addresses(node: Node) -> set:
     """The source addresses of a node's connections, or its inventory addresses if it has no connection."""
     found = {split(pair["local"])[0] for pair in node.process.sockets} - set(_LOCALHOST)
+    if node.workload:
+        return found.union(*addresses_of_pods(node))
     return found or set(node.addresses) - set(_LOCALHOST)
 
 
@@ -190,7 +193,7 @@ def _not_shown(service: Service, hidden: list) -> Refusal:
     if ending and not entries:
         return Refusal("probe-blind", f"The store shows no session of {who}. {ending[0]['found']}", ending[0]["do"])
     if any(node.workload for node in service.nodes if node.name in hidden):
-        return Refusal("probe-blind", f"The store does not show a session of each pod of {who}.", _FENCE_PODS)
+        return _pods_not_shown(service, who, kind)
     if not entries:
         return Refusal("probe-blind", _BLIND[kind].format(who), _SHOW_IT[kind])
     found = f"The store shows no session of {who}: they connect to {', '.join(entries)}"
@@ -204,6 +207,14 @@ def _not_shown(service: Service, hidden: list) -> Refusal:
         found, do = f"{found} {closed.found}", f"{closed.do} Or {do[0].lower()}{do[1:]}"
     may_fence = service.request.direction == MIGRATE and not service.store.get("fence")
     return Refusal("probe-blind", found, f"{do} {_OR_A_FENCE}" if may_fence else do)
+
+
+def _pods_not_shown(service: Service, who: str, kind: str) -> Refusal:
+    if kind != NODES:
+        return Refusal("probe-blind", f"The store does not show a session of each pod of {who}.", _SHOW_PODS[kind])
+    found = f"Nothing can prove that no client of {who} is left: Cassandra lists none, and nobody sees a pod's sockets."
+    may_fence = service.request.direction == MIGRATE
+    return Refusal("proof-missing", found, f"{_NAME_CASSANDRA} {_OR_FENCE_PODS if may_fence else _OR_GO_WITHOUT}")
 
 
 def _strange(service: Service, course: Course) -> list:
@@ -234,7 +245,12 @@ def _endpoints(service: Service) -> Endpoints:
 def _own_addresses(service: Service) -> Callable[[Node], set]:
     """Gives the addresses from which a node is connected to the store."""
     endpoints = _endpoints(service)
-    return lambda node: {split(pair["local"])[0] for pair in node.process.sockets if pair["remote"] in endpoints}
+
+    def addresses_of(node: Node) -> set:
+        connected = {split(pair["local"])[0] for pair in node.process.sockets if pair["remote"] in endpoints}
+        return connected if is_postgres(service) else connected.union(*addresses_of_pods(node))
+
+    return addresses_of
 
 
 def nodes_without_session(service: Service) -> list:
@@ -243,13 +259,19 @@ def nodes_without_session(service: Service) -> list:
         return []
     nodes, endpoints = _running(service), _endpoints(service)
     if _kind(service) == NODES:
-        return [node.name for node in nodes if not _leading_to(endpoints, node.process.connected)]
+        # A pod that has ended has no connection, and a fence shuts out the pods that the run does not know.
+        unfenced = [node for node in nodes if not (node.workload and asks_for_fence(service.store))]
+        return [node.name for node in unfenced if not _leading_to(endpoints, node.process.connected)]
     seen = {(one["address"], one["port"]) for one in service.store["sessions"]}
     if is_postgres(service):
         seen = {(one["address"], one["port"]) for one in service.store["sessions"] if "at" not in one}
         shown = [] if other_sessions.check_no_node_is_ignored(service) else service.store.get("shown", [])
         return [node.name for node in nodes if not local_ends_of(node) & seen and node.name not in shown]
-    return [node.name for node in nodes if not _is_shown(node, endpoints, seen)]
+    return [
+        node.name
+        for node in nodes
+        if not (shows_each_pod(node, service.store["sessions"]) if node.workload else _is_shown(node, endpoints, seen))
+    ]
 
 
 def _leading_to(endpoints: Endpoints, remotes: tuple) -> list:
@@ -365,11 +387,16 @@ _ASK_THE_SPARE = (
     f" list, or put its host into the group {GROUP}."
 )
 _FENCE_IT = f"Take the nodes' addresses out of timelock_kvs_known_clients, or give them their own. {_OR_A_FENCE}"
-_FENCE_PODS = (
-    "See that every pod is ready, and that atlasdb_kvs_overrides names their database, with a login that has"
+_SHOW_PODS = {
+    STORE: "See that every pod is ready, and that atlasdb_kvs_overrides names their database, with a login that has"
     " pg_read_all_stats. If a pooler or a translation of addresses hides the pods, put up a fence"
-    " (atlasdb_kvs_new_login)."
-)
+    " (atlasdb_kvs_new_login).",
+    HOSTS: "See that every pod is ready, and that the store's address is that of their cluster. If a translation of"
+    " addresses hides the pods, put up a fence (atlasdb_kvs_new_login), and take its hosts out of cassandra_nodes.",
+}
+_NAME_CASSANDRA = "Put Cassandra's hosts into the group cassandra_nodes."
+_OR_FENCE_PODS = "Or put up a fence (atlasdb_kvs_new_login)."
+_OR_GO_WITHOUT = f"Where that cannot be, {_WITHOUT}"
 _SAME_WAY = (
     "Correct hosts, port and database in atlasdb_kvs_overrides, or leave them out: then the collection connects as the"
     " nodes do."

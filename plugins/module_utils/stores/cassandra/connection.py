@@ -16,7 +16,7 @@ from collections.abc import Callable
 
 from ...printable import brief
 from ...refusal import Refusal
-from ...route import current_route, with_route_obstacle
+from ...route import Route, current_route, with_route_obstacle
 from ...tls.context import client_context
 from ..interface import REJECTED, stray_space
 
@@ -78,23 +78,31 @@ else:
     class _EndPoint(DefaultEndPoint):
         """A node that is identified by its own address, even if the connection is forwarded."""
 
+        def __init__(self, route: Route, address: str, port: int):
+            super().__init__(address, port)
+            self._route = route  # The driver connects in threads of its own.
+
         def resolve(self):
-            return current_route().end_of(self.address, self.port)
+            return self._route.end_of(self.address, self.port)
 
     class _EndPoints(DefaultEndPointFactory):
         """Creates an _EndPoint for each node that the driver discovers through other nodes."""
 
+        def __init__(self, route: Route, port: int):
+            super().__init__(port)
+            self._route = route
+
         def create(self, row):
             node = super().create(row)
-            return _EndPoint(node.address, node.port)
+            return _EndPoint(self._route, node.address, node.port)
 
     class _Named(_EndPoint):
         """A node whose certificate must match its host name instead of its address."""
 
         ssl_options = None
 
-        def __init__(self, address: str, port: int, name: str):
-            super().__init__(address, port)
+        def __init__(self, route: Route, address: str, port: int, name: str):
+            super().__init__(route, address, port)
             self.ssl_options = {"server_hostname": name}
 
 
@@ -141,12 +149,13 @@ class CassandraConnection:
         AtlasDB accepts both too, if it verifies names at all (CassandraClientFactory.java).
         """
         tls = _tls(self._kvs)
-        hosts = self._kvs["hosts"]
-        called = [(address, self.port, host) for host in hosts for address in current_route().addresses_of(host)]
+        hosts, route = self._kvs["hosts"], current_route()
+        called = [(address, self.port, host) for host in hosts for address in route.addresses_of(host)]
         if not called:
-            raise Refusal("kvs-unreachable", f"None of {', '.join(hosts)} has an address.")
-        by_address = [_EndPoint(address, port) for address, port, _name in called]
-        by_name = [_Named(*one) for one in called]
+            nameless = Refusal("kvs-unreachable", f"None of {', '.join(hosts)} has an address.")
+            raise with_route_obstacle(nameless, [(host, self.port) for host in hosts])
+        by_address = [_EndPoint(route, address, port) for address, port, _name in called]
+        by_name = [_Named(route, *one) for one in called]
         for endpoints in (by_name, by_address) if tls and tls.check_hostname else (by_address,):
             error = self._try(endpoints, tls, every_datacentre)
             if error and _was_slow(error):
@@ -184,7 +193,7 @@ class CassandraConnection:
         return Cluster(
             endpoints,
             port=self.port,
-            endpoint_factory=_EndPoints(self.port),
+            endpoint_factory=_EndPoints(current_route(), self.port),
             auth_provider=login,
             ssl_context=tls,
             execution_profiles={EXEC_PROFILE_DEFAULT: profile},

@@ -7,13 +7,16 @@
 from __future__ import annotations
 
 import threading
+from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.route import (
     Route,
+    Viewpoint,
     current_route,
+    looking_from,
     using_route,
     with_route_obstacle,
 )
@@ -99,3 +102,21 @@ def test_the_way_before_is_taken_again_after_an_error():
     with pytest.raises(ValueError), using_route(Detour()):
         raise ValueError
     assert current_route() is before
+
+
+def test_each_thread_sees_names_from_its_own_workload():
+    class Seeing(Route):
+        def seen_from(self, viewpoint):
+            return Detour(viewpoint.namespace)
+
+    both = threading.Barrier(2)
+
+    def look(namespace):
+        with looking_from(Viewpoint("", namespace)):
+            both.wait(60)
+            seen = current_route().port
+            both.wait(60)
+        return seen, type(current_route())
+
+    with using_route(Seeing()), ThreadPoolExecutor(2) as pool:
+        assert list(pool.map(look, ["shop", "bank"])) == [("shop", Seeing), ("bank", Seeing)]

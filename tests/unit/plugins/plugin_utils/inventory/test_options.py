@@ -121,7 +121,7 @@ def test_text_that_says_it_is_as_good(name, value):
 
 
 @pytest.mark.parametrize(("name", "elements", "text"), [
-    (name, option["elements"], option.get("choices", ["::1"])[0])
+    (name, option["elements"], option.get("choices", ["db" if name == "timelock_via_kubernetes" else "::1"])[0])
     for name, option in documented() if option["type"] == "list"
 ])  # fmt: skip
 def test_one_value_is_as_good_as_a_list_of_one(name, elements, text):

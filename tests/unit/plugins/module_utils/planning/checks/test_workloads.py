@@ -91,3 +91,27 @@ def test_of_a_secret_only_the_changed_lines_are_shown():
     diff = "@@ -1,2 +1,2 @@\n licence: abc\n-leader: {}\n+timelock: {}\n"
     assert diff_to_show(diff, {}) == diff
     assert diff_to_show(diff, {"workload": {"is_secret": True}}) == diff.replace(" licence: abc\n", "")
+
+
+def on_cassandra(kind, *addresses, **settings):
+    """Code and advice of each refusal, if Cassandra's hosts show connections from these addresses."""
+    view = {"kind": kind, "addresses": ["10.0.9.9"], "ports": [9042, 9160], "hosts": [], "unseen": []}
+    sessions = [{"user": "", "application": "", "address": one, "port": 1, "at": "10.0.9.9:9160"} for one in addresses]
+    node = workload()
+    node["look"]["config"]["shared"].update(store="cassandra", leader_count=3)
+    stores = {"orders": fleets.store(view=view, sessions=sessions)}
+    plan = plan_fleet([node], stores, fleets.TIMELOCK, fleets.settings(playing=["orders-1"], **settings))
+    return {one["code"]: one["do"] for one in plan["services"]["orders"]["refusals"]}
+
+
+def test_on_cassandra_a_workload_needs_its_hosts_or_a_fence():
+    ((code, do),) = on_cassandra("nodes").items()
+    assert code == "proof-missing" and "cassandra_nodes" in do and "atlasdb_kvs_new_login" in do
+
+
+def test_the_hosts_of_cassandra_must_show_each_pod_and_nobody_else():
+    pods = [address for (address,) in PODS]
+    assert not on_cassandra("hosts", *pods)
+    assert list(on_cassandra("hosts", *pods[1:])) == ["probe-blind"]
+    assert list(on_cassandra("hosts", *pods, "10.0.0.4")) == ["kvs-session-open"]
+    assert list(on_cassandra("hosts", *pods, known_clients=["10.0.0.0/16"])) == ["proof-missing"]
