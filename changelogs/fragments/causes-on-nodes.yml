@@ -5,6 +5,9 @@ minor_changes:
   - node_info - returns ``restarts``, ``restarted_at``, ``ended``, ``coming`` and ``start_timeout``, and in ``process``
     who else has a port of the service.
 bugfixes:
+  - A full temporary folder on a node is named as that, and not as a wrong Python.
+  - A link such as ``current`` that a deployment moves during a run is named, with the release to point it at. If it moves
+    before the stop, the node is not stopped.
   - A password that a host has refused, for ``become`` or for ssh, is sent once in a run. It was sent four times, which
     locks an account. A time-out of ``become`` is named as one.
   - A health URL with an IPv6 address and no port is asked at the usual port.

@@ -25,6 +25,7 @@ from .files.config_in_use import named_instead
 from .files.epoch import read_epoch
 from .files.names import Beside
 from .files.own_files import probe_own_files
+from .moved_link import moved_link
 from .node import Node
 from .processes.java import java_options, routing_options
 from .processes.port_holders import describe_holders
@@ -83,7 +84,7 @@ def look(
         "clock": time.time(),
         "java_options": java_options(node.processes, seen.pids),
         "named_instead": named_instead(node.processes, seen.pids, paths),
-        "objections": node.probe.objections(seen),
+        "objections": node.probe.objections(seen) + _of_moved_link(node, seen),
         "start_command": _how_to_start(node),
         "manager_state": seen.state.words,
         **predict_stop(node, seen),
@@ -118,6 +119,12 @@ def _course(node: Node, seen: Look, process: dict, health: dict | None, log_path
     line = shorten(taken) or shorten(told.line or what, f"; {NO_CAUSE}" if told.lacks_cause else "")
     evidence = f"{node.service.name} does not serve: {what}. {told.evidence}"
     return {**course, "cause": {"line": line, "evidence": evidence}, "ended": told.ended or None}
+
+
+def _of_moved_link(node: Node, seen: Look) -> list[dict]:
+    """It is not grave: the operator may go on with the new release, and once that runs the old hold does not matter."""
+    moved = None if seen.running else moved_link(node, None)
+    return [{"code": moved.code, "found": moved.found, "do": moved.do, "is_grave": False}] if moved else []
 
 
 def _how_to_start(node: Node) -> str:

@@ -15,6 +15,7 @@ from ..node.files.epoch import MIGRATE, REHEARSE, RENAME, REPAIR, REVERSE, SERVE
 from ..node.files.lock import WARNINGS
 from ..node.hold_trial import try_hold
 from ..node.module_base import Operation, effect_arguments, locked, run_of
+from ..node.moved_link import moved_link
 from ..node.node import Node
 from ..node.offline import PAUSE_IT, Restarts, go_offline, prove, recall, would_change
 
@@ -47,6 +48,8 @@ def node_offline(module: AnsibleModule, result: dict) -> None:
     node, run, state = Node.from_parameters(parameters), run_of(parameters), parameters["state"]
     stop = state == "offline"
     planned = [{"pid": one.get("pid"), "start": one.get("start")} for one in parameters["planned"]]
+    if moved := moved_link(node, run.run_id, is_staged_enough=True):
+        raise moved
     if module.check_mode:
         require_current(node.install, run)
         result["changed"] = state == "tried" or (state != "proved" and would_change(node, stop, planned))

@@ -15,6 +15,7 @@ from ..node.files.epoch import Run, obey, require_current
 from ..node.files.lock import WARNINGS
 from ..node.files.rewriting import SETTINGS
 from ..node.module_base import Operation, effect_arguments, locked, run_of
+from ..node.moved_link import moved_link
 from ..node.node import Node
 from ..node.offline import PAUSE_IT, Restarts
 from ..node.online import Starting, prove_configured, put_back, require_handover, switch_in, wants_start
@@ -40,6 +41,8 @@ def node_online(module: AnsibleModule, result: dict) -> None:
     node, run = Node.from_parameters(parameters), run_of(parameters)
     if parameters["state"] == "timelock":
         require_handover(parameters["handover"], run)
+    if moved := moved_link(node, run.run_id):
+        raise moved
     restarts = Restarts(node)
     if module.check_mode:
         require_current(node.install, run)

@@ -7,11 +7,13 @@
 from __future__ import annotations
 
 import os
+import re
 import secrets
 import subprocess
 from collections.abc import Mapping
 
 from ...module_utils.node.commands.program import Answer
+from ...module_utils.node.files.disk import FREE_SPACE
 from ...module_utils.refusal import Refusal
 from ...modules.node_call import NODE_MODULES
 from ..supported_core import require_supported_core
@@ -20,6 +22,7 @@ from .reconnecting import Reconnecting
 require_supported_core()
 
 COLLECTION = "atlasdb.timelock"
+_NO_ROOM_FOR_MODULE = re.compile(r"No space left on device|Disk quota exceeded|No usable temporary directory")
 _NO_PREFERENCES = {"KUBERC": "off", "KUBECTL_KUBERC": "false"}
 """A kuberc changes the defaults of kubectl's options, so that a call may end with 0 and have done nothing."""
 
@@ -33,7 +36,12 @@ class CallsNode(Reconnecting):
             from ...module_utils.operations.on_kubernetes import on_kubernetes  # no host pays for this
 
             return on_kubernetes(module, arguments, self._task.check_mode, run_on_controller)
-        return self._execute_module(**call_of(module, arguments), task_vars=task_vars)
+        result = self._execute_module(**call_of(module, arguments), task_vars=task_vars)
+        printed = f"{result.get('module_stderr')} {result.get('module_stdout')}"
+        if result.get("failed") and (full := _NO_ROOM_FOR_MODULE.search(printed)):
+            found = f"Ansible cannot unpack its module in the host's temporary folder (TMPDIR, or /tmp): {full[0]}."
+            return {**result, **Refusal("config-not-writable", found, FREE_SPACE).result()}
+        return result
 
 
 class NodeAction(CallsNode):

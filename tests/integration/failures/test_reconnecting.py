@@ -18,6 +18,7 @@ import yaml
 
 from bench import ssh
 from lab import playbooks
+from support import mounts
 from support.fleet import PATIENCE_SECONDS, Run, fleet, lab
 
 __all__ = ["lab"]
@@ -59,6 +60,15 @@ echo Sorry, try again.; read -r _""",
 )
 SILENT = SUDO.format(does="gives no prompt", script="read -r _")
 DENIES = AWAY.replace("exit", "echo 'ops@node: Permission denied (password).' >&2\nexit")
+TALKS = """\
+#!/bin/sh
+# ssh to a host that is this one, with a profile that prints
+for COMMAND; do :; done
+echo "$@" >> '{folder}/calls'
+case "$*" in *full.invalid*) export TMPDIR='{folder}/tmp' ;; esac
+printf 'Welcome\\n[ops] {{maintenance}} tonight\\nready> '
+exec /bin/sh -c "$COMMAND"
+"""
 LOOK = {"path": "/install.yml", "service_name": "orders", "service": {"manager": "sls", "unit": "/orders"}}
 
 
@@ -69,9 +79,9 @@ def _behind(script, folder):
     return {"ansible_connection": "ssh", "ansible_ssh_executable": str(program)}
 
 
-def _calls(folder, hosts, tasks, **settings):
-    """The arguments of each call of ssh, for ``tasks`` on ``hosts`` that stay away."""
-    common = {**_behind(AWAY, folder), "ansible_python_interpreter": "python3", "ansible_pipelining": True}
+def _calls(folder, hosts, tasks, script=AWAY, **settings):
+    """The arguments of each call of ssh, for ``tasks`` on ``hosts`` that stay away, or do as ``script`` says."""
+    common = {**_behind(script, folder), "ansible_python_interpreter": "python3", "ansible_pipelining": True}
     (folder / "hosts.yml").write_text(yaml.safe_dump({"all": {"hosts": hosts, "vars": common}}))
     play = {"hosts": "all", "gather_facts": False, "ignore_unreachable": True, "tasks": tasks}
     (folder / "play.yml").write_text(yaml.safe_dump([play]))
@@ -141,6 +151,27 @@ def test_a_password_that_may_be_wrong_is_sent_once_in_a_run_whatever_the_retries
     run = Run(tmp_path / "run", playbooks.command(tmp_path / "hosts.yml", "migrate.yml"), (), {}).wait()
     assert _attempts((tmp_path / "calls").read_text().splitlines()) == {"node": 1}, run.tail
     assert any(all(words in reason for words in said) for reason in run.reasons), run.reasons
+
+
+@pytest.mark.skipif(not mounts.MAY_MOUNT, reason="needs a mount")
+def test_a_profile_that_prints_is_no_obstacle_and_a_full_temporary_folder_is_named(tmp_path):
+    (tmp_path / "tmp").mkdir()
+    (tmp_path / "install.yml").touch()
+    service = {"manager": "command", "unit": "o", "start_command": "true", "stop_command": "false", "pid_file": "/no"}
+    look = {"path": str(tmp_path / "install.yml"), "service_name": "orders", "service": service}
+    tasks = [
+        {"atlasdb.timelock.client_config_info": look, "register": "look", "ignore_errors": True},
+        {"ansible.builtin.assert": {"that": "expected in look.found | default('it was read')"}},
+    ]
+    hosts = {"talks.invalid": {"expected": "it was read"}, "full.invalid": {"expected": "temporary folder"}}
+    unmount = mounts.disk_of_its_own(tmp_path / "tmp")
+    try:
+        (tmp_path / "tmp/page").write_text("Python takes another folder if it cannot write to this one at all.")
+        mounts.filled(tmp_path / "tmp")
+        (tmp_path / "tmp/page").unlink()
+        _calls(tmp_path, hosts, tasks, script=TALKS)
+    finally:
+        unmount()
 
 
 class _FallsSilent(socketserver.BaseRequestHandler):

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import os
 import shlex
+import shutil
 import socket
 import subprocess
 import time
@@ -54,6 +55,27 @@ def test_a_node_that_dies_after_its_start_has_the_cause_from_its_log_without_old
     cause = done(host.info())["cause"]
     assert cause["line"].startswith("ERROR no ********, no ********") and len(cause["line"]) <= 160
     assert "INFO closing" in cause["evidence"] and "yesterday" not in str(cause) and "of-the-" not in str(cause)
+
+
+def test_a_link_that_a_deployment_moves_keeps_the_node_from_its_stop_and_is_named_at_its_start(make, tmp_path):
+    host, link = make().up(), tmp_path / "current"
+    through = {"path": str(link / host.config.name)}
+    new = shutil.copytree(host.config.parent, host.config.parent.with_name("next"))
+
+    def point(folder) -> None:
+        link.unlink(missing_ok=True)
+        link.symlink_to(folder)
+
+    host.stage()
+    point(new)
+    assert f"{link} was moved" in refused(host.offline(**through), "config-changed")["found"]
+    assert done(host.info())["process"]["running"]
+    point(host.config.parent)
+    done(host.offline(**through))
+    point(new)
+    assert "hold has stayed behind" in refused(host.online("timelock", **through), "config-changed")["found"]
+    point(host.config.parent)
+    assert done(host.online("timelock", **through))["started"]
 
 
 def test_of_a_node_that_no_run_has_started_only_recent_lines_are_told(make, tmp_path):

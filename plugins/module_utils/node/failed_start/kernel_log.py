@@ -11,6 +11,7 @@ import os
 import re
 import time
 
+_PATH = "/dev/kmsg"
 _KILLED = re.compile(rb"\d+,\d+,(\d+),[^;]*;.*[Oo]ut of memory: Kill(?:ed)? process (\d+) ")
 
 
@@ -19,7 +20,7 @@ def killed_for_memory(since: float) -> set[int]:
     oldest = (time.monotonic() - (time.time() - since)) * 1e6
     pids = set()
     # Each read gives one record, and the one after the last fails.
-    with contextlib.suppress(OSError), open(os.open("/dev/kmsg", os.O_RDONLY | os.O_NONBLOCK), "rb", 0) as log:
+    with contextlib.suppress(OSError), open(os.open(_PATH, os.O_RDONLY | os.O_NONBLOCK), "rb", 0) as log:
         while record := log.read(8192):
             if (found := _KILLED.match(record)) and int(found[1]) >= oldest:
                 pids.add(int(found[2]))

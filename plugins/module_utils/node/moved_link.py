@@ -1,0 +1,52 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A deployment may move a link such as ``current`` to another release while a run works on the node.
+
+The hold and the staged files lie beside the configuration, so they stay behind in the release before.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import glob
+import os
+from collections.abc import Iterator
+from pathlib import Path
+
+from ..refusal import Refusal
+from .files.epoch import read_epoch
+from .files.names import Beside
+from .node import Node
+
+
+def moved_link(node: Node, run_id: str | None, is_staged_enough: bool = False) -> Refusal | None:
+    """The refusal for a link on the way to the configuration that has moved since the node was held.
+
+    Only the hold of the run ``run_id`` counts, or that of any run with None. A file that is only staged counts too if
+    that ``is_staged_enough``.
+    """
+    if os.path.lexists(node.install.marker) or os.path.lexists(node.install.staged):
+        return None
+    for link, release, left in _other_releases(node.install):
+        with contextlib.suppress(OSError, Refusal):  # nothing of a run is there
+            is_held = os.path.exists(left.marker) or not is_staged_enough
+            noted_at, epoch = os.stat(left.marker if is_held else left.staged).st_mtime, read_epoch(left) or {}
+            is_ours = epoch.get("service") == node.service.name and run_id in (None, epoch.get("run_id"))
+            if is_ours and os.lstat(link).st_ctime >= noted_at:
+                found = (
+                    f"The link {link} was moved from {release} to {os.path.realpath(link)} during a run. The node's"
+                    f" {'hold' if is_held else 'new configuration'} has stayed behind."
+                )
+                return Refusal("config-changed", found, f"Pause the deployment, and point the link at {release} again.")
+    return None
+
+
+def _other_releases(install: Beside) -> Iterator[tuple[Path, str, Beside]]:
+    """Each link above the configuration, with each folder beside its target and the configuration's place there."""
+    for link in filter(os.path.islink, Path(install.path).parents):
+        target, below = os.path.realpath(link), os.path.relpath(install.path, link)
+        for release in sorted(glob.glob(os.path.join(glob.escape(os.path.dirname(target)), "*"))):
+            if release != target and not os.path.islink(release):
+                yield link, release, Beside(os.path.join(release, below))
