@@ -13,7 +13,6 @@ import contextlib
 import glob
 import os
 from collections.abc import Iterator
-from pathlib import Path
 
 from ..refusal import Refusal
 from .files.epoch import read_epoch
@@ -43,9 +42,10 @@ def moved_link(node: Node, run_id: str | None, is_staged_enough: bool = False) -
     return None
 
 
-def _other_releases(install: Beside) -> Iterator[tuple[Path, str, Beside]]:
+def _other_releases(install: Beside) -> Iterator[tuple[str, str, Beside]]:
     """Each link above the configuration, with each folder beside its target and the configuration's place there."""
-    for link in filter(os.path.islink, Path(install.path).parents):
+    names = install.folder.split("/")
+    for link in filter(os.path.islink, ("/".join(names[:end]) for end in range(len(names), 1, -1))):
         target, below = os.path.realpath(link), os.path.relpath(install.path, link)
         for release in sorted(glob.glob(os.path.join(glob.escape(os.path.dirname(target)), "*"))):
             if release != target and not os.path.islink(release):

@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import time
-from datetime import datetime
 from typing import NamedTuple
 
 from ..refusal import Refusal
@@ -16,7 +15,7 @@ from .commands import launch, login
 from .commands.as_service import resolve_for
 from .commands.command import Command, Outcome
 from .failed_start.cause import NO_CAUSE, Cause, shorten
-from .failed_start.restarts import SERVED_AT
+from .failed_start.restarts import serves_now
 from .files import disk, hold, switching
 from .files.epoch import Run
 from .files.names import is_hold
@@ -368,7 +367,7 @@ class Starting:
     def _keep_sight(self, look: Look) -> None:
         """Remember when the start has ended well, and a service that was down at its hold, and so was not yet seen."""
         record = switching.in_place(self._node.install)
-        notes: dict[str, object] = {SERVED_AT: datetime.now().timestamp()} if self.started else {}
+        notes = serves_now() if self.started else {}
         if record and not record["was_running"]:
             notes.update(seen={**(record.get("seen") or {}), **self._node.probe.describe(look)}, was_running=True)
         if notes:

@@ -33,6 +33,7 @@ _LONGEST_PAUSE = 30
 KEEPALIVE = "-o ServerAliveInterval=10 -o ServerAliveCountMax=3"
 """Without it, ssh waits for hours for the answer of a host that is cut off."""
 _WRONG_FOR_BECOME = re.compile(r"Incorrect \w+ password|Duplicate become password")
+_NONE_FOR_BECOME = re.compile(r"Missing \w+ password")
 _DENIED = re.compile(r"Permission denied( \(|, please)|Too many authentication|incorrect (\w+/)?password")
 _NO_PROMPT = "waiting for privilege escalation"
 _UNTOLD = "censored due to no log"
@@ -78,10 +79,14 @@ def _repeat(
             return call(*arguments, **named)
         except AnsibleError as error:
             said = str(error)
-            if _is_refused(connection, said) or (not has_plan and _may_be_login(connection, said)):
+            is_refused = _WRONG_FOR_BECOME.search(said) or (_has_password(connection) and _DENIED.search(said))
+            # sudo may be slow to refuse a password.
+            may_be_refused = _NO_PROMPT in said and _has_become_password(connection)
+            if is_refused or (may_be_refused and not has_plan):
                 with contextlib.suppress(OSError):  # the controller's disk is full
                     note.write_text(said, encoding="utf-8")
-            if attempt >= retries or not isinstance(error, AnsibleConnectionFailure) or _may_be_login(connection, said):
+            is_untold = _UNTOLD in said and _has_password(connection)
+            if attempt >= retries or is_refused or may_be_refused or is_untold or _NONE_FOR_BECOME.search(said):
                 raise
         time.sleep(min(2**attempt - 1, _LONGEST_PAUSE))
         attempt += 1
@@ -94,17 +99,6 @@ def _has_password(connection: ConnectionBase) -> bool:
 def _has_become_password(connection: ConnectionBase) -> bool:
     become = connection.become
     return bool(become and become.has_option("become_pass") and become.get_option("become_pass"))
-
-
-def _is_refused(connection: ConnectionBase, said: str) -> bool:
-    return bool(_WRONG_FOR_BECOME.search(said) or (_has_password(connection) and _DENIED.search(said)))
-
-
-def _may_be_login(connection: ConnectionBase, said: str) -> bool:
-    """Whether the failure may have counted as a wrong login. sudo may be slow to refuse a password."""
-    if _NO_PROMPT in said:
-        return _has_become_password(connection)
-    return _has_password(connection) and (_UNTOLD in said or bool(_DENIED.search(said)))
 
 
 def _user_has_set_retries(connection: ConnectionBase, variables: Mapping) -> bool:

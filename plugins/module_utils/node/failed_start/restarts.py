@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import time
+from typing import Any
 
 from ..files import switching
 from ..node import Node
@@ -16,6 +17,11 @@ from .story import crashes_before
 
 SERVED_AT = "served_at"
 """The record's key for the Unix time when the last process that a run has started was seen to serve."""
+
+
+def serves_now() -> dict[str, Any]:
+    """What the record is to note of a start that has ended well."""
+    return {SERVED_AT: time.time()}
 
 
 def restarts_of(node: Node, look: Look, log_path: str) -> tuple[int | None, float | None]:
