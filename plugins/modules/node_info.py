@@ -184,7 +184,7 @@ switched:
       put in place.
     - C(was_running) and C(seen) describe the service before the hold that this switch ended.
     - C(embedded) has the hashes of the files before the last switch to TimeLock.
-    - The other keys are C(epoch), C(run_id), C(boot_id), C(ticks), C(held_ticks) and C(served_at).
+    - The other keys are C(epoch), C(run_id), C(boot_id), C(ticks) and C(held_ticks).
   returned: success
   type: dict
 as_switched:
@@ -228,8 +228,8 @@ coming:
 restarts:
   description:
     - How often the service has been restarted at least; null if that is not known.
-    - That is the manager's count. Without one, it is what the last O(service.start_timeout) seconds show in the log, in
-      the node's notes, or by the age of a wrapper.
+    - That is the manager's count. Without one, it is what the last O(service.start_timeout) seconds show in the log, or
+      the age of a wrapper.
   returned: success, on a host
   type: int
   version_added: 0.5.0

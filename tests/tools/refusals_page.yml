@@ -92,10 +92,12 @@ The nodes' configuration:
     begin at timestamp 1. `rename_namespace.yml` refuses a service on Cassandra, whose namespace is its keyspace's name.
   config-changed: |
     *Prepare, window.* Somebody changed a configuration file since the run staged its new version, or changed the kept
-    file of a held node. The next run stages it anew.
+    file of a held node. The next run stages it anew. Or a deployment moved a link above the file, such as `current`, to
+    another release, and the hold has stayed behind.
   config-not-writable: |
     *Plan, window.* The folder of the configuration file is full, read-only or immutable, or the login may not write
-    there. On Kubernetes the file is not from a ConfigMap or a Secret, or that is immutable. No hold is possible.
+    there. On Kubernetes the file is not from a ConfigMap or a Secret, or that is immutable. No hold is possible. Or
+    the node's temporary folder is full, so that Ansible can run no module there.
   config-template: |
     What `atlasdb_config_template` renders for a node is not this service's configuration with TimeLock. The message
     says what is wrong. `plan --diff` without the template shows what an edited file would have.

@@ -15,7 +15,6 @@ from .commands import launch, login
 from .commands.as_service import resolve_for
 from .commands.command import Command, Outcome
 from .failed_start.cause import NO_CAUSE, Cause, shorten
-from .failed_start.restarts import serves_now
 from .files import disk, hold, switching
 from .files.epoch import Run
 from .files.names import is_hold
@@ -365,13 +364,11 @@ class Starting:
         return proof, None
 
     def _keep_sight(self, look: Look) -> None:
-        """Remember when the start has ended well, and a service that was down at its hold, and so was not yet seen."""
+        """Remember a service that was down at its hold, and so has not been seen before."""
         record = switching.in_place(self._node.install)
-        notes = serves_now() if self.started else {}
         if record and not record["was_running"]:
-            notes.update(seen={**(record.get("seen") or {}), **self._node.probe.describe(look)}, was_running=True)
-        if notes:
-            switching.note(self._node.install, notes)
+            seen = {**(record.get("seen") or {}), **self._node.probe.describe(look)}
+            switching.note(self._node.install, {"seen": seen, "was_running": True})
 
     def _undone(self) -> bool:
         self.rewritten = self._watch.rewritten()

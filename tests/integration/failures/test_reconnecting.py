@@ -17,7 +17,7 @@ import pytest
 import yaml
 
 from bench import ssh
-from lab import playbooks
+from lab import playbooks, ports
 from support import mounts
 from support.fleet import PATIENCE_SECONDS, Run, fleet, lab
 
@@ -145,7 +145,10 @@ def test_a_password_that_may_be_wrong_is_sent_once_in_a_run_whatever_the_retries
         "atlasdb_service_name": "orders", "atlasdb_config_path": "/install.yml",
         "atlasdb_before_stop_tasks": str(tmp_path / "hook.yml"),
     }  # fmt: skip
-    everything = {"timelock_server_urls": ["http://127.0.0.1:1"], "timelock_report_dir": str(tmp_path)}
+    everything = {
+        "timelock_server_urls": [f"http://127.0.0.1:{ports.free_port()}"], "timelock_timeout": 0.1,
+        "timelock_report_dir": str(tmp_path),
+    }  # fmt: skip
     groups = {"atlasdb_services": {"children": {"orders": {"hosts": {"node.invalid": node}}}}}
     (tmp_path / "hosts.yml").write_text(yaml.safe_dump({"all": {"children": groups, "vars": everything}}))
     run = Run(tmp_path / "run", playbooks.command(tmp_path / "hosts.yml", "migrate.yml"), (), {}).wait()

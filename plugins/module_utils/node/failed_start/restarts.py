@@ -7,29 +7,19 @@
 from __future__ import annotations
 
 import time
-from typing import Any
 
-from ..files import switching
 from ..node import Node
 from ..processes.probe import Look
 from .logs import Logs
 from .story import crashes_before
-
-SERVED_AT = "served_at"
-"""The record's key for the Unix time when the last process that a run has started was seen to serve."""
-
-
-def serves_now() -> dict[str, Any]:
-    """What the record is to note of a start that has ended well."""
-    return {SERVED_AT: time.time()}
 
 
 def restarts_of(node: Node, look: Look, log_path: str) -> tuple[int | None, float | None]:
     """The least number of restarts, or None; and the Unix time when the present process began, or None.
 
     A wrapper outlives the service that it restarts, so the process that counts is the first that listens. Without the
-    manager's count, the evidence is a wrapper that is older by more than a start may take; or, within that time, a
-    process that a run has started and that is gone, or starts in the log without a stop.
+    manager's count, the evidence is a wrapper that is older by more than a start may take, or starts in the log
+    without a stop, within that time and since a run last started the node.
     """
     main = node.probe.started_at(look)
     if main is None:
@@ -40,7 +30,8 @@ def restarts_of(node: Node, look: Look, log_path: str) -> tuple[int | None, floa
     if look.state.restarts or began < time.time() - patience:
         return look.state.restarts, began
     logs = Logs(node, log_path)
-    crashes = [crashes_before(began, entries) for entries in logs.of_files(began - patience).values()]
-    served_at = (switching.read_record(node.install) or {}).get(SERVED_AT, 0.0)
-    is_replaced = logs.since < served_at < began < served_at + patience
-    return max([int(began - main > patience or is_replaced), *crashes]) or look.state.restarts, began
+    logged = [*logs.of_files(began - patience).values()]
+    if node.service.manager == "supervisord":
+        logged += logs.of_manager(began - patience).values()
+    crashes = [crashes_before(began, entries) for entries in logged]
+    return max([int(began - main > patience), *crashes]) or look.state.restarts, began

@@ -11,15 +11,12 @@ from types import SimpleNamespace
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.masking import MASK, secrets_in, secrets_in_environment
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info, online
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start import kernel_log
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.cause import excerpt, telling_line
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.restarts import SERVED_AT
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files import switching
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.hosts import (
     LISTENING,
     OWN,
-    RUN,
     WRAPPER,
     host,
 )
@@ -190,14 +187,6 @@ def test_the_kernels_log_tells_that_the_process_was_killed_for_lack_of_memory(ho
     monkeypatch.setattr(kernel_log, "time", SimpleNamespace(time=time.time, monotonic=lambda: now))
     line = read(host, "logback", 0, {9: ORDINARY[0]}, None)["cause"]["line"]
     assert (line == "its last process was killed by the kernel for lack of memory; no cause in the log") is is_told
-
-
-@pytest.mark.parametrize(("served_ago", "restarts"), [(5, None), (60, 1), (900, None)])
-def test_a_process_that_began_soon_after_the_one_that_a_run_started_is_a_restart(host, served_ago, restarts):
-    host.hold()
-    online.put_back(host.node(), RUN, True)
-    switching.note(host.node().install, {SERVED_AT: time.time() - served_ago})
-    assert read(host, "logback", 0, {9: ORDINARY[0]}, 10)["restarts"] == restarts
 
 
 def test_a_wrapper_that_is_older_than_a_start_may_take_has_restarted_its_service(host):

@@ -12,7 +12,7 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.program import Answer
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers import command_lines, engine
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers import command_lines, engine, systemd
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.procfs import Processes
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
@@ -87,6 +87,35 @@ def of_docker(**state):
 def test_a_container_between_two_restarts_has_to_be_stopped():
     state = inspect(of_docker(Status="restarting", Restarting=True, Pid=0)).state
     assert (state.active, state.coming, state.main, state.published) == (True, True, set(), {32768: 8080})
+
+
+@pytest.mark.parametrize(
+    ("state", "ended"),
+    [
+        ({"Status": "exited", "ExitCode": 137, "OOMKilled": True}, "was killed by the kernel for lack of memory"),
+        ({"Status": "restarting", "ExitCode": 137}, "ended with status 137, as after SIGKILL"),
+        ({"Status": "created", "ExitCode": 0}, ""),
+    ],
+)
+def test_an_engine_tells_the_restarts_and_how_the_container_ended(state, ended):
+    found = inspect([{**of_docker(Pid=0, **state)[0], "RestartCount": 4}]).state
+    assert (found.restarts, found.ended) == (4, ended)
+
+
+@pytest.mark.parametrize(
+    ("shown", "ended"),
+    [
+        ("ExecMainCode=2 ExecMainStatus=9 Result=oom-kill", "was killed by the kernel for lack of memory"),
+        ("ExecMainCode=3 ExecMainStatus=11 Result=core-dump", "was killed by SIGSEGV"),
+        ("ExecMainCode=1 ExecMainStatus=3 Result=exit-code", "ended with status 3"),
+        ("ExecMainCode=0 ExecMainStatus=0 Result=success", ""),
+    ],
+)
+def test_systemd_tells_the_restarts_and_how_the_process_ended(monkeypatch, shown, ended):
+    shown += " LoadState=loaded ActiveState=activating SubState=auto-restart MainPID=0 ControlGroup= NRestarts=4"
+    monkeypatch.setattr(systemd.Client, "ask", lambda *_asked: Answer(0, shown.replace(" ", "\n"), ""))
+    found = systemd.Systemd(Mock(unit="orders", manager_user="", manager_command=[]), Processes()).state(None)
+    assert (found.restarts, found.ended, found.coming) == (4, ended, True)
 
 
 def test_the_number_that_an_engine_on_another_machine_gives_is_not_believed():
