@@ -39,7 +39,7 @@ def reach(workload: Workload, question: Mapping[str, Any], may_try: bool) -> dic
     # A workload that does not serve is in its outage.
     pod = None if workload.notes.hold else next(iter(workload.ready_pods), None)
     spec = pod.spec if pod else workload.spec
-    container = next((one for one in spec["containers"] if one["name"] == workload.container["name"]), {})
+    container: Object = next((one for one in spec["containers"] if one["name"] == workload.container["name"]), {})
     seen.trees = {path: tree for path in stores if (tree := mounted_at(workload, spec, container, path))}
     seen.detours = _detours(workload, container)
     if not (pod and container):

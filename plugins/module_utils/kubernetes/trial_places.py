@@ -228,7 +228,8 @@ def places(workload: Workload, pod: Pod, container: Object, stores: Collection[s
     left = [
         one.name for one in workload.other_pods if one.found["metadata"].get("labels", {}).get(TRIAL) == about["uid"]
     ]
-    kinds, allowed = (ServingContainer, ShortLivedPod, EphemeralContainer), []
+    kinds: list[type[Place]] = [ServingContainer, ShortLivedPod, EphemeralContainer]
+    allowed: list[bool] = []
     with contextlib.suppress(Refusal):
         allowed = workload.kubectl.may([{**kind.right, "namespace": about["namespace"]} for kind in kinds])
         if left:

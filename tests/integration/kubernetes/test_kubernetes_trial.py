@@ -160,6 +160,10 @@ def test_a_short_lived_pod_gets_no_traffic_and_what_keeps_it_from_the_truth_only
         )  # fmt: skip
         assert [one["metadata"]["uid"] for one in workload.get("pods")["items"]] == [serving["metadata"]["uid"]]
 
+        grant(workload, f"{POD} {EPHEMERAL}")
+        has(found(workload, closed, trustStorePath="/etc/made-at-start.pem"), (FAILS, "not exist"), (FAILS, "refused"))
+
+        grant(workload, POD)
         cluster.apply(workload.object("v1", "ResourceQuota", "full", spec={"hard": {"pods": 1}}))
         until(lambda: workload.get("resourcequota/full")["status"].get("used"), workload.described)
         has(found(workload, closed), (UNCHECKED, "exceeded quota"))

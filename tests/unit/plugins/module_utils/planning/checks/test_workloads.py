@@ -68,6 +68,14 @@ def test_a_lone_pod_that_a_rollout_would_double_is_warned_of_and_not_refused(can
     assert plan["todo"] == "migrate" and any("Recreate" in note for note in plan["notes"]) == can_surge
 
 
+@pytest.mark.parametrize(("begun", "codes"), [(None, ["workload-rollout"]), (fleets.SERVERS, [])])
+def test_a_rollout_that_a_new_list_has_left_does_not_keep_the_next_run_from_ending_it(begun, codes):
+    node = workload("timelock", config={"timelock": {"servers": fleets.SERVERS[:2]}}, rollout="a pod is gated")
+    node["look"]["servers"] = fleets.SERVERS
+    store = {**fleets.invalidated(), "record": {"new_list": begun}}
+    assert refusals(node, store, direction="new list") == codes
+
+
 def test_a_rolling_rehearsal_is_refused_by_name():
     assert "workload-unsupported" in refusals(workload(), rehearsal="rolling")
 
