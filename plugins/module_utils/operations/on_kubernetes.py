@@ -146,7 +146,10 @@ def _offline(workload: Workload, run: Run, parameters: Parameters, result: Resul
         offline.hold(workload, run, planned)
         return
     if state == "offline":
-        offline.stop(workload, run, planned)
+        try:
+            offline.stop(workload, run, planned)
+        finally:
+            result["still_serves"] = workload.stop.began is None and bool(workload.ready_pods)
     elif state == "tried":
         offline.try_hold(workload, run)
     proofs = offline.prove(workload)

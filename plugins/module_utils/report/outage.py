@@ -74,7 +74,7 @@ def _changes(lines: list) -> Iterator[Change]:
         if line["came"] == journal.BEGUN:
             begun.append(time)
             continue
-        if line["effect"] == _STOP:
+        if line["effect"] == _STOP and not line.get("still_serves"):
             yield Change(line["node"], True, _after(begun[0], line.get("served_for", 0)) if begun else time, line)
         elif has_come_up(line):
             if begun[1:] and "seconds" in line and (in_background := _after(begun[0], line["seconds"])) < begun[-1]:

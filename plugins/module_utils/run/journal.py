@@ -54,7 +54,7 @@ UNKNOWN = "unknown"
 
 _TOLD = (
     "code", "found", "before", "after", "epoch", "holder", "fresh_timestamp", "started", "ended", "accepted_unproven",
-    "standbys", "seconds", "served_for",
+    "standbys", "seconds", "served_for", "still_serves",
 )  # fmt: skip
 _TOLD_OF_A_LOOK = (
     "code", "found", "state", "store", "bound", "backup", "corroboration", "fresh_timestamp", "leader", "unseen",

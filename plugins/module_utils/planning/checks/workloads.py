@@ -26,7 +26,7 @@ _FENCE = "Put up a fence (atlasdb_kvs_new_login)"
 def check_workloads(service: Service, course: Course) -> list[Refusal | str]:
     """Refusals for what cannot be done, or not be proved, on Kubernetes."""
     nodes = [node for node in service.read if node.workload] if course.todo in MOVES else []
-    checks = (_procedure, _rollout, _proxy, _lost_pods, _leader_block, _surge)
+    checks = (_procedure, _rollout, _proxy, _lost_pods, _leader_block, _surge, _order)
     found = [finding for node in nodes for check in checks for finding in check(service, node)]
     return [*found, *(_outage_by_list(service, node) for node in nodes if _stops_for_list(course, node))]
 
@@ -111,3 +111,8 @@ def _surge(service: Service, node: Node) -> Iterator[str]:
             " embedded timestamps these then go back. The run sets the strategy Recreate, and leaves it so unless the"
             " service ends on TimeLock. Put that into its chart"
         )
+
+
+def _order(_service: Service, node: Node) -> Iterator[str]:
+    if node.workload.get("starts_in_turn"):
+        yield f"{node.name}: the {node.replicas} pods of {node.workload['name']} start one by one (OrderedReady)"

@@ -145,8 +145,6 @@ def _with_pods(times: _Times, pods: Pods) -> _Times:
 def _assumed(name: str, pods: Pods, knows_start: bool) -> str:
     said = [f"Its pods may take {format_duration(pods.stop_seconds)} to end, and the estimate has all of that."]
     said = said if pods.stop_seconds else []
-    if pods.starts_in_turn and pods.replicas > 1:
-        said.append(f"Its {pods.replicas} pods start one by one.")
     if not knows_start:
         said.append("The estimate lacks the time of a pod's start: rehearse.yml measures it.")
     return " ".join([f"{name} was never timed.", *said])

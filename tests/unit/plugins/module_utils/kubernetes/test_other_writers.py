@@ -90,7 +90,8 @@ def test_who_answers_each_hold_is_named_before_any_pod_has_stopped(monkeypatch, 
     before = run_of(1).info()["process"]["pids"]
     refusal, put_back = rehearse(run_of(1))
     assert refusal["code"] == "hold-impossible" and "The field manager syncer has overwritten" in refusal["found"]
-    assert put_back["proof"]["pids"] == before and run_of(2).info()["hold"] is None
+    assert refusal["still_serves"] and put_back["proof"]["pids"] == before
+    assert run_of(2).info()["hold"] is None
 
 
 def test_a_slower_one_is_named_by_the_stop_before_the_invalidation(monkeypatch):

@@ -77,6 +77,11 @@ def test_the_time_in_which_pods_served_during_a_call_is_no_outage_and_what_was_n
     assert history(stopped, "orders")["warnings"] == [f"{ONE}: Somebody else writes the Secret."]
 
 
+def test_a_stop_that_was_refused_while_the_pods_still_served_is_no_outage():
+    refused = stop(ONE, 1, 9, served_for=5, still_serves=True)
+    assert "outage_seconds" not in times(refused, start(ONE, 30, 31, step="put_back"), nodes=[ONE], up={ONE: True})
+
+
 def test_a_run_that_brings_one_node_to_those_that_serve_has_no_outage():
     end = times(stop(THREE, 1, 2), start(THREE, 3, 4), nodes_to_stop=[THREE], up={ONE: True, TWO: True, THREE: False})
     assert "outage_seconds" not in end and end["node_times"][THREE]["stopped_at"] is None

@@ -76,6 +76,10 @@ def test_a_rollout_that_a_new_list_has_left_does_not_keep_the_next_run_from_endi
     assert refusals(node, store, direction="new list") == codes
 
 
+def test_the_plan_says_that_pods_start_in_order():
+    assert any("3 pods" in note and "one by one" in note for note in planned(workload(starts_in_turn=True))["notes"])
+
+
 def test_a_rolling_rehearsal_is_refused_by_name():
     assert "workload-unsupported" in refusals(workload(), rehearsal="rolling")
 
