@@ -105,6 +105,19 @@ options:
     type: bool
     default: false
     version_added: 0.4.0
+  way_out:
+    description:
+      - Lets each service's record choose its procedure, in the place of O(direction), O(repair), O(rehearsal) and
+        O(rename_to). V(resume) finishes what a run began, and V(abort) takes it back.
+      - A service is refused unless O(choices) has what its record chooses, since its nodes must be looked at for that.
+    type: str
+    choices: [resume, abort]
+    version_added: 0.5.0
+  choices:
+    description: With O(way_out), the RV(services.choice) of each service in an earlier plan.
+    type: dict
+    default: {}
+    version_added: 0.5.0
   store_timeout:
     description: Seconds to wait for the store of a service in O(playing), if it does not answer.
     type: float
@@ -164,8 +177,16 @@ services:
       description:
         - The planned action. One of V(migrate), V(reverse), V(rename), V(new list), V(rehearse), V(nothing) (already
           done), V(new) (the service has never run, so there is nothing to hand over), V(refused), or with O(repair) or
-          O(rehearsal) V(left alone).
+          O(rehearsal) V(left alone). With O(way_out) also V(put back), V(start) and V(left alone).
       type: str
+    choice:
+      description: With O(way_out), the procedure that the service's record chooses; null if there is nothing to do.
+      type: dict
+      version_added: 0.5.0
+    limit:
+      description: A pattern for C(--limit) that selects the service's nodes. It is their group, if one has no others.
+      type: str
+      version_added: 0.5.0
     turns:
       description: The nodes of each turn, if the run restarts one at a time. Those that do not serve share the first.
       type: list

@@ -56,6 +56,8 @@ options:
       list_report: Checks that every node serves, records the list, and releases the lock. Returns RV(epoch).
       as_before: Checks in a rehearsal that the holds have held, and that the store is as it was. Returns RV(nodes).
       rehearsal_report: Checks that every node serves, records the times, and releases the lock. Returns RV(epoch).
+      go_back: Checks that a service which is aborted can be put back. Returns RV(nodes).
+      back_report: Checks that every node is back, records that, and releases the lock. Returns RV(epoch).
       give_up: Invalidates the store in the place of a client that was to do so, and is held again.
       unlock: Releases the lock of a run that rolls back. Returns RV(epoch).
       put_back: Decides how to recover a service after a failed step. Returns RV(way), RV(nodes) and RV(turns_back).

@@ -479,8 +479,8 @@ The client's own migration, rehearsal, rollback and rename:
     `timelock_rehearse_rolling` asks for a rehearsal of one node at a time. That needs a leader block whose `quorumSize`
     is below the number of nodes.
   reverse-not-migrated: |
-    *Plan of `reverse.yml`.* The store is active, and no node is on TimeLock. If a run of `migrate.yml` died and holds
-    the nodes, run that again, or [give up](runbook.md#giving-up-before-the-invalidation).
+    *Plan of `reverse.yml`.* The store is active, and no node is on TimeLock. If a migration died and holds the nodes,
+    `abort.yml` puts them back. That refuses with this code too, if a node may have been on TimeLock.
   reverse-multi-node: |
     *Plan of `reverse.yml`.* From 0.910.0 on, an AtlasDB client does not start with a leader block that names several
     nodes. You can roll back with one node left in the group. On Kubernetes, a workload whose embedded configuration has

@@ -1,3 +1,3 @@
 ---
-- name: Run the same playbook again, which finds what was done and goes on
-  ansible.builtin.import_playbook: atlasdb.timelock.migrate
+- name: Finish what was begun
+  ansible.builtin.import_playbook: atlasdb.timelock.resume

@@ -21,4 +21,4 @@
 - name: See that the status says what to run
   ansible.builtin.import_playbook: ../common/expect.yml
   vars:
-    expected: {state: unfinished, up: 1/2, do: migrate.yml}
+    expected: {state: unfinished, up: 1/2, do: resume.yml --limit orders}

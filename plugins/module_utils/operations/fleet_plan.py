@@ -19,10 +19,11 @@ from ..arguments import KVS, LOGIN, TIMELOCK
 from ..planning.checks.fence import old_login
 from ..planning.checks.timelock_checks import own_namespaces
 from ..planning.facts import MIGRATE, NEW_LIST, RENAME, REVERSE, ROLLING, WHOLE, Node
-from ..planning.fleet import plan_fleet
+from ..planning.fleet import choice_of, plan_fleet
 from ..planning.punches import read_punches
 from ..planning.sessions.route import Asked, follow_nodes_to_store
 from ..planning.sessions.spare_poolers import Fleet, SparePoolers
+from ..planning.ways_out import ABORT, RESUME
 from ..proofs import boot_id
 from ..refusal import Refusal
 from ..route import INTO_KUBERNETES, Viewpoint, current_route, looking_from
@@ -102,6 +103,8 @@ ARGUMENT_SPEC = {
     "rehearsal": {"type": "str", "choices": [WHOLE, ROLLING]},
     "highest_issued": {"type": "str"},
     "automatic": {"type": "bool", "default": False},
+    "way_out": {"type": "str", "choices": [RESUME, ABORT]},
+    "choices": {"type": "dict", "default": {}},
     "history_hours": {"type": "int", "default": 0},
     **TIMELOCK,
 }
@@ -135,6 +138,8 @@ def fleet_plan(caller: Caller, **params: Any) -> Result:
         "rename_to": params["rename_to"],
         "rehearsal": params["rehearsal"],
         "highest_issued": params["highest_issued"],
+        "way_out": params["way_out"],
+        "choices": params["choices"],
         "is_automatic": params["automatic"],
         "resolve": lru_cache(maxsize=None)(current_route().addresses_of),
     }
@@ -182,7 +187,8 @@ def _look_at_store(named: dict, params: dict, ahead: dict, fleet: Fleet) -> dict
             if new or (view["record"] or {}).get("fence"):
                 view["fence"] = fence_look(store, kvs, old_login(nodes, view["record"] or {}), new)
             local = [node["name"] for node in params["nodes"] if node.get("is_local") and current_route().is_straight]
-            asked = Asked(params["direction"], _is_lost(params), kvs, local, read_console)
+            choice = choice_of(named["service"], params)
+            asked = Asked(choice.direction, choice.highest_issued is not None, kvs, local, read_console)
             view.update(follow_nodes_to_store(view, nodes, params["host_looks"], asked))
             view.update(SparePoolers(named["service"], view, nodes, fleet, asked).seen(named["poolers"]))
     except Refusal as refusal:
@@ -215,8 +221,8 @@ def _look_at_timelock(params: dict) -> dict:
 
 
 def _is_lost(params: dict) -> bool:
-    """Whether the operator declares TimeLock lost. Its remaining servers may disprove that."""
-    return params["highest_issued"] is not None
+    """Whether a rollback is to do without TimeLock. Its remaining servers may show that it is not lost."""
+    return any(choice_of(named["service"], params).highest_issued is not None for named in params["stores"])
 
 
 def _listed(params: dict, timelock: dict) -> list:

@@ -22,8 +22,12 @@ NEW_LIST = "new list"
 """Another list of TimeLock's servers, for nodes that stay there."""
 REHEARSE = "rehearse"
 """A migration up to its point of no return, after which the service is put back."""
-MOVES = (MIGRATE, REVERSE, RENAME, NEW_LIST, REHEARSE)
-"""The procedures that a service can take. Each has a playbook."""
+GO_BACK = "put back"
+"""The end of an unfinished run before its point of no return: the held nodes start as they were."""
+START = "start"
+"""The start of a migrated service's nodes that are down, by the procedure of NEW_LIST."""
+MOVES = (MIGRATE, REVERSE, RENAME, NEW_LIST, REHEARSE, GO_BACK, START)
+"""What a run can do with a service."""
 
 WHOLE, ROLLING = "whole", "rolling"
 """The kinds of a rehearsal: all nodes together, or one at a time."""
@@ -243,6 +247,11 @@ class Record:
         return self.document.get("direction", MIGRATE) if self.unfinished else None
 
     @property
+    def is_being_put_back(self) -> bool:
+        """Whether abort.yml has begun to put the unfinished run back."""
+        return self.unfinished and bool(self.document.get("aborted"))
+
+    @property
     def epoch(self) -> int:
         return self.document.get("epoch", 0)
 
@@ -328,6 +337,12 @@ class Request:
     rehearsal: str | None = None
     """WHOLE or ROLLING, if the migration is only rehearsed."""
     server_version: str | None = None
+    puts_back: bool = False
+    """Whether the unfinished run in this ``direction`` is put back."""
+    starts_only: bool = False
+    """Whether NEW_LIST is only to start the nodes that are down."""
+    limit: str = ""
+    """The pattern for --limit that selects the service's nodes."""
 
     @property
     def timelock_is_lost(self) -> bool:

@@ -6,21 +6,39 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+
 from ..identity import bound_of
 from ..printable import printable
 from ..refusal import Refusal
 from .checks import fence, inventory, kept_plan
 from .checks.dependents import dependents, depends, unseen, words
 from .checks.shared_files import shared_file_facts
-from .facts import MIGRATE, REFUSED, RENAME, Node, Request, Service, Timelock, config_of, grouped
+from .facts import (
+    GO_BACK,
+    LEFT_ALONE,
+    MIGRATE,
+    MOVES,
+    NOTHING,
+    REFUSED,
+    RENAME,
+    Node,
+    Request,
+    Service,
+    Timelock,
+    config_of,
+    grouped,
+)
 from .next_command import next_command
-from .outputs.status import note_lines
+from .outputs.status import note_lines, status_of
 from .procedures import rehearsal
 from .procedures.rename import wrong_request
 from .procedures.rollback import without_timelock
 from .service import plan_service
+from .service_plan import ServicePlan
 from .sessions.pods import with_sockets
 from .sessions.visibility import clients_of, note_overlooked_clients, other_clients, unidentified_clients
+from .ways_out import Choice, choose, note_on_choice
 
 
 def alike(diffs: dict) -> list:
@@ -51,11 +69,14 @@ def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dic
     ``rehearsal`` (WHOLE or ROLLING, if a migration is only rehearsed),
     ``is_automatic`` (whether a failed run is rolling back by itself),
     ``highest_issued`` (for REVERSE where TimeLock is lost, else None) and ``resolve`` (the addresses of a host).
+    With ``way_out`` (RESUME or ABORT) each service is planned for what ``choices`` has for it, as in ``choice_of``.
     """
     services = inventory.services_of(nodes)
-    kept = settings["kept"]
+    way_out, kept = settings.get("way_out"), settings["kept"]
+    # A way out takes only the other services' addresses from a plan file, which was made before the unfinished run.
+    binding = None if way_out and "kind" in (kept or {}) else kept
     fleet = inventory.whole_fleet(nodes, settings["servers"], settings["server_version"])
-    if kept is not None and kept.get("servers") != settings["servers"]:
+    if binding is not None and binding.get("servers") != settings["servers"]:
         fleet.append(Refusal("plan-stale", "The plan that is being applied is one for other TimeLock servers."))
     playing = [name for name, members in services.items() if _plays(members, settings)]
     if settings["direction"] == RENAME:
@@ -64,13 +85,15 @@ def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dic
     identified = _identified(services, stores)
     bounds = {name: bound for name, (_namespace, bound) in identified.items()}
     edges = depends(services, settings["servers"], settings["resolve"])
-    depending = dependents(edges, bounds, stores, settings["direction"] == MIGRATE)
+    choices = {name: choice_of(name, settings) for name in playing}
+    depending = {forward: dependents(edges, bounds, stores, forward) for forward in (True, False)}
+    directions = {choice.direction for choice in choices.values()}
+    disputed = {direction: inventory.disputed_nodes(nodes, stores, direction) for direction in directions}
     read = {
         name: tuple(with_sockets(Node.of(node), stores.get(name) or {}) for node in members)
         for name, members in services.items()
     }
     between = (
-        inventory.disputed_nodes(nodes, stores, settings["direction"]),
         inventory.split_services(services, settings["playing"]),
         inventory.shared_nodes(services),
         inventory.shared_runtimes(services, stores),
@@ -81,15 +104,16 @@ def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dic
     shared = shared_file_facts(services)
     plans = {}
     for name in playing:
-        members, store = services[name], stores.get(name) or {}
-        found = [refusals[name] for refusals in between if name in refusals]
-        found += depending.get(name, [])
+        members, store, choice = services[name], stores.get(name) or {}, choices[name]
+        found = [refusals[name] for refusals in (disputed[choice.direction], *between) if name in refusals]
+        found += depending[choice.direction == MIGRATE and not choice.puts_back].get(name, [])
         found += inventory.disagreeing_variables(members)
         astray = inventory.disagreeing_servers(name, members, settings["servers"])
         found += astray
         reasons, without = inventory.reasons_of(members[0])
         found += without
-        request = _request(members[0], settings, reasons, {
+        request = _request(members[0], settings, choice, reasons, {
+            "limit": _limit(members, binding),
             "known_clients": tuple(settings["known_clients"] + store.get("known_clients", [])),
             "other_clients": other_clients(clients, name),
             "unidentified": tuple(unidentified_clients(clients, name)),
@@ -99,8 +123,9 @@ def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dic
         service = Service(name, read[name], store, said, request)
         service = without_timelock(service) if settings.get("is_automatic") else service
         plan = {**plan_service(service, found), **shared[name]}
-        plan["next"] = next_command(service, plan, found, len(playing) == 1)._asdict()
-        plan = plan if kept is None else kept_plan.hold_to(kept, name, plan)
+        plan["next"] = next_command(service, plan, found)._asdict()
+        plan = _as_way_out(service, plan, settings) if way_out else plan
+        plan = plan if binding is None else kept_plan.hold_to(binding, name, plan)
         if plan["todo"] == MIGRATE:
             left_out = [other for other in services if other not in playing]
             notes = (
@@ -114,12 +139,14 @@ def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dic
     refused = [name for name, plan in plans.items() if plan["todo"] == REFUSED]
     # If every service is refused, none is skipped and the whole plan is refused.
     left_out = refused if settings["skip_refused"] and len(refused) < len(plans) else []
+    # A way out keeps no service down because of another one. The verdict fails those that are refused.
+    goes_on = way_out and any(plan["todo"] in MOVES for plan in plans.values())
     return {
         "services": plans,
         "servers": settings["servers"],
         "reasons": reasons,
         "refusals": [refusal.result() for refusal in fleet],
-        "refused": bool(fleet) or len(refused) > len(left_out),
+        "refused": bool(fleet) or (len(refused) > len(left_out) and not goes_on),
         "left_out": left_out,
         "table": [printable(line) for line in (*table(plans), *words(edges))],
         "rehearsal_lines": [printable(line) for line in rehearsal.rehearsal_lines(plans)],
@@ -129,21 +156,54 @@ def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dic
     }
 
 
-def _request(node: dict, settings: dict, reasons: dict, others: dict) -> Request:
+def choice_of(name: str, settings: Mapping) -> Choice:
+    """What is asked for the service ``name``. A way out reads one for which it has no choice as status.yml does."""
+    if settings.get("way_out"):
+        return Choice(**(settings["choices"].get(name) or {}))
+    options = ("direction", "repair", "rehearsal", "rename_to", "highest_issued")
+    return Choice(**{option: settings.get(option) for option in options})
+
+
+def _as_way_out(service: Service, plan: dict, settings: dict) -> dict:
+    """The ``plan`` with its ``choice``, which every reading makes anew.
+
+    So a way out never begins with a service that another run has finished since the nodes were looked at.
+    """
+    way_out, choice = settings["way_out"], choose(settings["way_out"], service, settings["highest_issued"])
+    plan = {**plan, "choice": choice and choice._asdict()}
+    is_unknown = service.state is None or status_of(ServicePlan.of(plan))["alarming"]
+    if choice is None and is_unknown:
+        return {**plan, "todo": REFUSED, "refusals": plan["refusals"] or plan["drifted"], "diffs": {}}
+    if choice is None and service.request.starts_only and plan["todo"] == NOTHING:
+        return plan  # The nodes have come up meanwhile.
+    if choice is None:
+        notes = note_on_choice(way_out, service, None)
+        return {**plan, "todo": LEFT_ALONE, "refusals": [], "nodes_to_stop": [], "diffs": {}, "notes": notes}
+    if plan["choice"] != settings["choices"].get(service.name):
+        stale = Refusal("plan-stale", f"{service.name} has changed while it was read.", "See that no run works on it.")
+        return {**plan, "todo": REFUSED, "refusals": [stale.result()], "diffs": {}}
+    return {**plan, "notes": [*note_on_choice(way_out, service, choice), *plan["notes"]]}
+
+
+def _limit(members: list, kept: dict | None) -> str:
+    """The service's group, if that has just its nodes. Only the fleet's plan has looked, which is ``kept`` later."""
+    services = (kept or {}).get("services")
+    before = services.get(members[0]["service"]) if isinstance(services, dict) else None
+    known = members[0].get("group") or (isinstance(before, dict) and before.get("limit"))
+    return known or ",".join(node["name"] for node in members)
+
+
+def _request(node: dict, settings: dict, choice: Choice, reasons: dict, others: dict) -> Request:
     """The request for the service of ``node``. ``others`` has the facts about the other services."""
     return Request(
-        direction=settings["direction"],
+        **choice._asdict(),
         servers=tuple(settings["servers"]),
-        repair=settings["repair"],
-        is_new=node["is_new"] and settings["direction"] == MIGRATE,
+        is_new=node["is_new"] and choice.direction == MIGRATE,
         migration=node["migration"],
         adopt_namespace=node["adopt_namespace"],
         accept_unproven=reasons["accept_unproven"],
         accept_identity=reasons["accept_identity"],
-        rename_to=settings.get("rename_to"),
         resolve=settings["resolve"],
-        rehearsal=settings.get("rehearsal"),
-        highest_issued=settings["highest_issued"],
         take_over=settings["take_over"],
         holder_gone=settings["holder_gone"],
         is_young=settings["is_young"],
@@ -167,6 +227,8 @@ def _identified(services: dict, stores: dict) -> dict:
 
 def _namespace_words(plan: dict) -> str:
     name = str(plan["namespace"] or "?")
+    if plan["renamed_from"] and plan["todo"] == GO_BACK:
+        return plan["renamed_from"]
     return f"{plan['renamed_from']} -> {name}" if plan["renamed_from"] else name
 
 
@@ -185,6 +247,7 @@ def table(plans: dict) -> list:
     for name, plan in plans.items():
         seen = [proof for proof in plan["proofs"].values() if proof["process"] and proof["sessions"]]
         number = plan["bound"] if plan["bound"] is not None else plan["backup"]
+        goes_on = plan["resuming"] and plan["todo"] != REFUSED and "choice" not in plan
         rows.append(
             (
                 name,
@@ -194,7 +257,7 @@ def table(plans: dict) -> list:
                 "?" if number is None else str(number),
                 _timelock_words(plan),
                 f"{len(seen)}/{len(plan['nodes'])} nodes",
-                plan["todo"] + (" (resume)" if plan["resuming"] and plan["todo"] != REFUSED else ""),
+                plan["todo"] + (" (resume)" if goes_on else ""),
             )
         )
     widths = [max(len(row[column]) for row in rows) for column in range(len(heads))]

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import replace
 from typing import Any, NamedTuple
 
 from ..bound import ACTIVE, LARGEST_BOUND
@@ -16,20 +15,9 @@ from ..printable import limit_to
 from ..refusal import Refusal
 from .checks.manual_migration import needed_repair
 from .checks.node_checks import DOWN
-from .facts import (
-    EMBEDDED_MODES,
-    HELD,
-    MIGRATE,
-    MOVES,
-    NEW_LIST,
-    RENAME,
-    REVERSE,
-    ROLLING,
-    WAS_PUT_BACK,
-    WHOLE,
-    Service,
-)
+from .facts import EMBEDDED_MODES, HELD, MOVES, NEW_LIST, RENAME, REVERSE, ROLLING, WAS_PUT_BACK, Service
 from .service import plan_service
+from .ways_out import ABORT, RESUME, Choice, asking, choose
 
 NUMBER = "NUMBER"
 """Stands in a command for the number that only the operator can name for a lost TimeLock."""
@@ -43,7 +31,7 @@ class Next(NamedTuple):
     refusals: Sequence[Mapping[str, Any]] = ()
     """What must be fixed before the plan accepts ``do``."""
     otherwise: str | None = None
-    """What the plan accepts now, and brings the service up on its embedded timestamps if the cause cannot be fixed."""
+    """What the plan accepts now, and takes the service back: to where it was, or to its embedded timestamps."""
     again: str | None = None
     """What the last run has tried in vain, if the service needs nothing."""
     start: Sequence[str] = ()
@@ -51,84 +39,80 @@ class Next(NamedTuple):
 
 
 class Call(NamedTuple):
-    """A playbook with its options, and the request that it makes of the planner."""
+    """A playbook with its options, and what it asks of the planner."""
 
     do: str
-    direction: str = MIGRATE
-    repair: bool = False
-    rehearsal: str | None = None
-    rename_to: str | None = None
-    highest_issued: str | None = None
+    choice: Choice
 
 
-def next_command(service: Service, plan: Mapping[str, Any], found: Sequence[Refusal | str], is_only: bool) -> Next:
+def next_command(service: Service, plan: Mapping[str, Any], found: Sequence[Refusal | str]) -> Next:
     """``plan`` is the one for the service's own request, and ``found`` is what the inventory's checks have found."""
 
     def planned(call: Call) -> Mapping[str, Any]:
-        asked = {name: value for name, value in call._asdict().items() if name != "do"}
-        request = replace(service.request, **asked)
-        return plan if request == service.request else plan_service(replace(service, request=request), found)
+        asked = asking(service, call.choice)
+        return plan if asked.request == service.request else plan_service(asked, found)
 
-    def accepted(calls: Iterator[Call]) -> str | None:
-        return next((call.do for call in calls if planned(call)["todo"] in MOVES), None)
+    def accepted(calls: Iterator[Call | None]) -> str | None:
+        return next((call.do for call in calls if call and planned(call)["todo"] in MOVES), None)
 
     if service.state is None:
-        return Next(_of_held_nodes(service), plan["refusals"])
-    wanted = _wanted(service, is_only)
+        is_held = any(node.mode == HELD for node in service.nodes)
+        return Next(_for(service, f"{RESUME}.yml") if is_held else None, plan["refusals"])
+    wanted = _wanted(service)
     if wanted is None:
         return Next(again=accepted(_given_up(service)))
     refusals = planned(wanted)["refusals"]
     if stopped := _only_stopped(service, refusals):
         return Next(start=stopped)
-    otherwise = accepted(_fallbacks(service, wanted)) if refusals or service.is_down else None
-    return Next(wanted.do, refusals, otherwise)
+    others = _fallbacks(service, wanted, is_stuck=bool(refusals) or service.is_down)
+    return Next(wanted.do, refusals, accepted(call for call in others if call and call.choice != wanted.choice))
 
 
-def _wanted(service: Service, is_only: bool) -> Call | None:
-    record, limit = service.record, limit_to(service.names)
-    if record.began == REVERSE:
-        # A TimeLock that has the namespace again must be asked.
-        is_back = not service.timelock.refusals and service.namespace in service.timelock.namespaces
-        return _rollback(service, None if is_back else record.get("highest_issued"))
-    if record.began == RENAME:
-        return _rename(service, record.get("rename_to"))
-    was_put_back = str(record.get("outcome")).startswith(WAS_PUT_BACK)
-    if record.get("rehearsal") and service.state == ACTIVE and (record.unfinished or was_put_back):
-        return _rehearsal(service, record.get("rehearsal"))
-    # --limit lets an unfinished run finish even if other services are refused.
-    alone = f" {limit}" if record.unfinished and not is_only else ""
-    if needed_repair(service) or (record.unfinished and record.get("repair")):
-        return Call(f"repair.yml{alone}", repair=True)
-    if service.done:
-        return _new_list(service) if any(node.is_down for node in service.nodes) else None
-    return None if service.request.is_new else Call(f"migrate.yml{alone}")
-
-
-def _given_up(service: Service) -> Iterator[Call]:
-    """The procedure that the last run began with a migrated service, if that is where it was before."""
+def _wanted(service: Service) -> Call | None:
     record = service.record
-    if record.get("new_list"):
-        yield _new_list(service)
+    resume = _way_out(service, ABORT if record.is_being_put_back else RESUME)
+    if record.unfinished:
+        return resume
+    if resume:
+        return resume if any(node.is_down or node.mode == HELD for node in service.nodes) else None
+    if record.get("rehearsal") and service.state == ACTIVE and _has_failed(service):
+        rolling = f"-e timelock_rehearse_rolling={str(record.get('rehearsal') == ROLLING).lower()}"
+        return Call(f"{_for(service, 'rehearse.yml')} {rolling}", Choice(rehearsal=record.get("rehearsal")))
+    if needed_repair(service):
+        return Call("repair.yml", Choice(repair=True))
+    return None if service.done or service.request.is_new else Call("migrate.yml", Choice())
+
+
+def _has_failed(service: Service) -> bool:
+    """Whether the last run has put the service back, and nobody had asked for that."""
+    return str(service.record.get("outcome")).startswith(WAS_PUT_BACK) and not service.record.get("aborted")
+
+
+def _given_up(service: Service) -> Iterator[Call | None]:
+    """The procedure that the last run began with a migrated service, if that is where it was before."""
+    record, resume = service.record, _way_out(service, RESUME)
+    if resume and not resume.choice.starts_only:
+        yield resume
+    elif record.get("new_list"):
+        yield Call(_for(service, "server_list.yml"), Choice(NEW_LIST))
     elif record.get("renames_back"):
         yield _rename(service, record.get("renamed_from"))
-    elif str(record.get("outcome")).startswith(WAS_PUT_BACK) and record.get("direction") in (REVERSE, RENAME):
+    elif _has_failed(service) and record.get("direction") in (REVERSE, RENAME):
         yield _rollback(service) if record.get("direction") == REVERSE else _rename(service, record.get("rename_to"))
 
 
-def _fallbacks(service: Service, wanted: Call) -> Iterator[Call]:
+def _fallbacks(service: Service, wanted: Call, is_stuck: bool) -> Iterator[Call | None]:
     """The other ways to bring the service up, with the strongest proof first."""
-    if service.record.began == MIGRATE and service.state == ACTIVE and not wanted.rehearsal:
-        yield _rehearsal(service, WHOLE)
-    if service.record.began == RENAME:
-        yield _rename(service, service.record.get("renamed_from"))
-    if wanted.direction != REVERSE:
-        yield _rollback(service)
+    yield _way_out(service, ABORT)
+    if not is_stuck:
+        return
+    yield _rollback(service)
     # A TimeLock that only the controller does not reach is not lost.
     is_used = any(node.runs_on_timelock and node.healthy for node in service.nodes)
     is_missing = service.timelock.refusals or service.namespace not in service.timelock.namespaces
-    if wanted.highest_issued is None and is_missing and not is_used:
+    if wanted.choice.highest_issued is None and is_missing and not is_used:
         yield _rollback(service, "")
-        yield _rollback(service, NUMBER)._replace(highest_issued=str(LARGEST_BOUND))
+        yield _rollback(service, NUMBER)
 
 
 def _only_stopped(service: Service, refusals: Sequence[Mapping[str, Any]]) -> list[str]:
@@ -139,33 +123,27 @@ def _only_stopped(service: Service, refusals: Sequence[Mapping[str, Any]]) -> li
     return [node.name for node in service.nodes if not node.running]
 
 
-def _of_held_nodes(service: Service) -> str | None:
-    """The playbook that has held the nodes. Without the store's record, only the nodes know it."""
-    if not any(node.mode == HELD for node in service.nodes):
-        return None
-    playbook = (max(service.nodes, key=lambda node: node.obeyed_epoch).probe.get("epoch") or {}).get("playbook")
-    if playbook == "rehearse.yml":
-        return _rehearsal(service, WHOLE if service.is_down else ROLLING).do
-    # The nodes do not know a rename's new namespace.
-    return f"{playbook} {limit_to(service.names)}" if playbook not in (None, "rename_namespace.yml") else None
+def _way_out(service: Service, way_out: str) -> Call | None:
+    choice = choose(way_out, service)
+    return Call(_for(service, f"{way_out}.yml"), choice) if choice else None
 
 
-def _rollback(service: Service, highest_issued: str | None = None) -> Call:
-    lost = "" if highest_issued is None else " -e timelock_lost=true"
-    number = f" -e timelock_highest_issued={shlex.quote(str(highest_issued))}" if highest_issued else ""
-    return Call(f"reverse.yml {limit_to(service.names)}{lost}{number}", REVERSE, highest_issued=highest_issued)
+def _rollback(service: Service, named: str | None = None) -> Call | None:
+    """``named`` is given for a TimeLock that is lost: NUMBER, or empty where the record has what is needed."""
+    lost = "" if named is None else " -e timelock_lost=true"
+    lost += f" -e timelock_highest_issued={named}" if named else ""
+    highest = str(LARGEST_BOUND) if named else named
+    if not service.record.unfinished:
+        return Call(_for(service, "reverse.yml") + lost, Choice(REVERSE, highest_issued=highest))
+    way_out = RESUME if service.record.began == REVERSE and not service.record.is_being_put_back else ABORT
+    choice = choose(way_out, service, highest)
+    return Call(_for(service, f"{way_out}.yml") + lost, choice) if choice and choice.direction == REVERSE else None
 
 
 def _rename(service: Service, namespace: str) -> Call:
     playbook = shlex.join(["rename_namespace.yml", "-e", f"timelock_rename_to={namespace}"])
-    return Call(f"{playbook} {limit_to(service.names)}", RENAME, rename_to=namespace)
+    return Call(_for(service, playbook), Choice(RENAME, rename_to=namespace))
 
 
-def _rehearsal(service: Service, kind: str) -> Call:
-    rolling = f"-e timelock_rehearse_rolling={str(kind == ROLLING).lower()}"
-    return Call(f"rehearse.yml {limit_to(service.names)} {rolling}", rehearsal=kind)
-
-
-def _new_list(service: Service) -> Call:
-    """This playbook begins with the nodes that do not serve, and restarts no other that has the inventory's list."""
-    return Call(f"server_list.yml {limit_to(service.names)}", NEW_LIST)
+def _for(service: Service, playbook: str) -> str:
+    return f"{playbook} {limit_to([service.request.limit])}"

@@ -17,6 +17,7 @@ from .checks.manual_migration import needed_repair, requested_repair
 from .checks.timestamp_source_checks import find_drift, note_rewritten_at_start
 from .checks.workloads import check_workloads
 from .facts import (
+    GO_BACK,
     HELD,
     MIGRATE,
     MOVES,
@@ -27,12 +28,13 @@ from .facts import (
     RENAME,
     REVERSE,
     ROLLING,
+    START,
     Course,
     Request,
     Service,
 )
 from .node_state import NodeState
-from .procedures import migrate, new_service, rehearsal, rename, rollback as reverse, server_list
+from .procedures import migrate, new_service, put_back, rehearsal, rename, rollback as reverse, server_list
 from .sessions import others as other_sessions, visibility as session_visibility
 
 _UNSOUND = ("bound-", "store-reactivated", "config-mixed-active", "timelock-behind", "kvs-identity")
@@ -41,6 +43,8 @@ _UNSOUND = ("bound-", "store-reactivated", "config-mixed-active", "timelock-behi
 
 def procedure_for(request: Request) -> ModuleType:
     """The way that a service with this ``request`` goes: a module with its ``course`` and its ``CHECKS``."""
+    if request.puts_back:
+        return put_back
     forward = rehearsal if request.rehearsal else migrate
     ways = {MIGRATE: forward, REVERSE: reverse, RENAME: rename, NEW_LIST: server_list}
     return new_service if request.is_new else ways[request.direction]
@@ -59,7 +63,7 @@ def plan_service(service: Service, inventory_refusals: Iterable[Refusal | str]) 
     notes = [finding for finding in (*by_inventory, *findings) if isinstance(finding, str)]
     notes += node_checks.note_held_but_running(service) + timelock_checks.note_silent_servers(service)
     notes += timelock_checks.note_short_list(service) + note_rewritten_at_start(service)
-    todo = REFUSED if refusals else REHEARSE if course.todo == MIGRATE and service.request.rehearsal else course.todo
+    todo = REFUSED if refusals else _todo(service.request, course)
     if todo == NEW:
         notes.append(new_service.NOTE)
     if todo in MOVES:
@@ -74,6 +78,15 @@ def plan_service(service: Service, inventory_refusals: Iterable[Refusal | str]) 
         **_keys_of_procedure(service),
         **_said(service, refusals, notes),
     }
+
+
+def _todo(request: Request, course: Course) -> str:
+    """The checks know each of these by the procedure that it is a part of."""
+    if course.todo not in MOVES:
+        return course.todo
+    if request.puts_back or request.starts_only:
+        return GO_BACK if request.puts_back else START
+    return REHEARSE if course.todo == MIGRATE and request.rehearsal else course.todo
 
 
 def _unsound(findings: list) -> bool:
@@ -92,6 +105,7 @@ def _seen(service: Service) -> dict:
         "service": service.name,
         "nodes": service.names,
         "coordinator": service.names[0],
+        "limit": service.request.limit,
         "modes": {node.name: node.mode for node in service.nodes},
         "store": store.get("state"),
         "bound": store.get("bound"),
@@ -137,14 +151,17 @@ def _seen(service: Service) -> dict:
 def _run(service: Service, course: Course, todo: str) -> dict:
     """What a run would do."""
     on_record = service.record.get("fence")
-    moves, corrected = todo in MOVES, [node.name for node in first_start.corrected_nodes(service)]
+    moves = todo in MOVES and todo != GO_BACK
+    corrected = [node.name for node in first_start.corrected_nodes(service)]
+    without_new_file = {*course.left_out, *(set(service.names) - set(course.stop) if todo == START else ())}
+    in_the_way = other_sessions.blocking_sessions(service, course)
     return {
         "todo": todo,
         "nodes_to_stop": list(course.stop),
         "turns": list(course.turns),
         "corrected": corrected,
         "rehearsal": ROLLING if service.request.rehearsal and course.turns else service.request.rehearsal,
-        "in_the_way": other_sessions.blocking_sessions(service, course),
+        "in_the_way": {what: [] for what in in_the_way} if todo == GO_BACK else in_the_way,
         "migration": service.request.migration,
         "repair": needed_repair(service),
         "repairing": requested_repair(service),
@@ -153,7 +170,7 @@ def _run(service: Service, course: Course, todo: str) -> dict:
         "diffs": {
             node.name: (node.facts.get("anew" if node.name in corrected else "planned") or {}).get("diff", "")
             for node in service.nodes
-            if (moves or todo == NEW) and node.name not in course.left_out
+            if (moves or todo == NEW) and node.name not in without_new_file
         },
     }
 

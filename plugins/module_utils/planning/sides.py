@@ -88,7 +88,8 @@ def why_absent(node: Node) -> Refusal | None:
 def accounted_for(service: Service) -> list[str]:
     """The nodes that need no new proof: they are held and gone on record, or can only live at the goal."""
     request, record = service.request, service.record
-    if not record.unfinished or request.rehearsal or record.get("repair") or check_no_other_procedure(service):
+    needs_all = request.rehearsal or request.puts_back or record.get("repair")
+    if not record.unfinished or needs_all or check_no_other_procedure(service):
         return []
     sides, goal = sides_now(service), goal_of(service)
     if request.direction == MIGRATE and service.invalidated and record.is_ts(service.store["backup"]):
@@ -119,7 +120,8 @@ def without_absent(service: Service, course_of: Callable[[Service], Course]) -> 
             service, nodes=tuple(node for node in service.nodes if node.name not in absent), absent=tuple(absent)
         )
         course, sides = course_of(rest), sides_now(service)
-        if course.todo in MOVES and _can_go_on(service, rest, {**absent, **course.left_out}):
+        goes_forward = course.todo in MOVES and not service.request.puts_back
+        if goes_forward and _can_go_on(service, rest, {**absent, **course.left_out}):
             return Presence(rest, replace(course, left_out={**absent, **course.left_out}))
         held = tuple(node.name for node in rest.nodes if node.mode == HELD)
         if course.todo in MOVES and held and _can_go_back(rest, sides):

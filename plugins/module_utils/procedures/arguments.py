@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 
 from ..planning.checks.client_migration import AUTOMATED
-from ..planning.facts import HELD, MIGRATE, REHEARSE, RENAME, ROLLING, Node
+from ..planning.facts import GO_BACK, HELD, MIGRATE, REHEARSE, RENAME, ROLLING, Node
 from ..planning.node_state import NodeState
 from ..planning.service_plan import ServicePlan
 from ..proofs import age
@@ -72,7 +72,7 @@ def known_so_far(settings: Mapping, nodes: Sequence[Mapping]) -> dict:
         "plan": planned,
         "namespace": plan.namespace,
         "left_namespace": plan.renamed_from or plan.namespace,
-        "fenced": plan.todo in (MIGRATE, REHEARSE) and plan.rehearsal != ROLLING and bool(plan.fence),
+        "fenced": _is_fenced(settings, plan),
         "first_nodes": _first_nodes(settings, plan),
         "has_stop_hook": any(facts.get("has_stop_hook") for facts in probes),
         "kvs": next((facts["kvs"] for facts in probes if facts.get("kvs")), {}),
@@ -89,6 +89,13 @@ def known_so_far(settings: Mapping, nodes: Sequence[Mapping]) -> dict:
         stops = [node.get("atlasdb_offline", {}) for node in nodes]
         known.update(_session_rules(settings, plan, seen), down_since=staged["at"] + served_for(stops))
     return known
+
+
+def _is_fenced(settings: Mapping, plan: ServicePlan) -> bool:
+    """Whether the old login is shut out by this run, or may have been by the one that it puts back."""
+    if plan.todo == GO_BACK:
+        return settings["direction"] == MIGRATE and (plan.record or {}).get("rehearsal") != ROLLING and bool(plan.fence)
+    return plan.todo in (MIGRATE, REHEARSE) and plan.rehearsal != ROLLING and bool(plan.fence)
 
 
 def served_for(stops: Sequence[Mapping]) -> float:

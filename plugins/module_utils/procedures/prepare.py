@@ -11,7 +11,7 @@ import time
 from ..operations.kvs_sessions_info import kvs_sessions_info
 from ..operations.timestamp_trial import timestamp_trial
 from ..planning.checks.client_migration import AUTOMATED
-from ..planning.facts import MIGRATE, NEW_LIST, RENAME, REVERSE
+from ..planning.facts import GO_BACK, MIGRATE, NEW_LIST, RENAME, REVERSE
 from ..planning.service_plan import ServicePlan
 from ..run.operation import Result
 from ..stores.clients.sessions import HOSTS
@@ -55,9 +55,21 @@ def prepare(caller: Coordinator, given: Given) -> Intent:
     """Record the intent, try the store and TimeLock, and give the nodes their ``parts``."""
     known, intent = given.known, caller.begin(Intent())
     require_same_procedure(given.lock.document if given.lock else {}, known.direction)
-    (prepare_list if known.direction == NEW_LIST else _prepare_outage)(caller, given, intent)
+    if given.plan.todo == GO_BACK:
+        _prepare_to_go_back(caller, given, intent)
+    else:
+        (prepare_list if known.direction == NEW_LIST else _prepare_outage)(caller, given, intent)
     intent.parts = {node: _part_of(node, known)._asdict() for node in known.nodes}
     return intent
+
+
+def _prepare_to_go_back(caller: Coordinator, given: Given, intent: Intent) -> None:
+    """The intent on record stays that of the unfinished run. The namespace that a service is to stay on is checked."""
+    known = given.known
+    changes = {} if known.direction == NEW_LIST else {"aborted": True, **sides_to_record(given)}
+    intent.document = update_record(caller, known, changes=changes)["document"]
+    if known.direction in (REVERSE, RENAME):
+        require_timelock_above(given.plan, ask_timelock(caller, known, known.left_namespace)["fresh_timestamp"])
 
 
 def _prepare_outage(caller: Coordinator, given: Given, intent: Intent) -> None:
@@ -108,6 +120,7 @@ def _intent(known: Known) -> Result:
     claimed = {} if plan.rehearsal else {"namespace": known.left_namespace, "servers": known.timelock["servers"]}
     return {
         "unfinished": True,
+        "aborted": False,
         "direction": known.direction,
         "service": known.service,
         "nodes": plan.nodes,
@@ -130,16 +143,19 @@ def _intent(known: Known) -> Result:
 
 def _part_of(node: str, known: Known) -> Part:
     plan = known.plan
+    goes_on = plan.todo != GO_BACK
     return Part(
         run=known.run, stops=node in plan.nodes_to_stop, stages=node in _nodes_to_stage(plan),
         is_accounted_for=node in plan.accounted_for, anew=node in plan.corrected,
-        has_stop_hook=known.has_stop_hook, fenced=known.fenced,
-        watches_store=known.fenced or known.view["kind"] == HOSTS,
+        has_stop_hook=known.has_stop_hook, fenced=goes_on and known.fenced,
+        watches_store=goes_on and (known.fenced or known.view["kind"] == HOSTS),
     )  # fmt: skip
 
 
 def _nodes_to_stage(plan: ServicePlan) -> list[str]:
-    return [node for node in plan.nodes_to_stop if node not in plan.nodes_left_out]
+    """Before any is put back, all nodes stage: each then obeys this run, and shows that it is as it was planned."""
+    nodes = plan.nodes if plan.todo == GO_BACK and plan.resuming else plan.nodes_to_stop
+    return [node for node in nodes if node not in plan.nodes_left_out]
 
 
 def staged(caller: Coordinator, given: Given) -> Staged:

@@ -27,7 +27,8 @@ def prepare_list(caller: Coordinator, given: Given, intent: Intent) -> None:
     The run is not on record as unfinished: every node goes on with the same counter, whichever list it has.
     """
     known, servers = given.known, given.known.timelock["servers"]
-    intent.document = update_record(caller, known, changes={"new_list": servers})["document"]
+    begun = servers if given.plan.todo == NEW_LIST else (given.plan.record or {}).get("new_list")
+    intent.document = update_record(caller, known, changes={"new_list": begun})["document"]
     fresh = ask_timelock(caller, known)
     require_timelock_above(given.plan, fresh["fresh_timestamp"])
     for node, used in given.plan.used_servers.items():
@@ -50,9 +51,11 @@ def require_all_back(caller: Coordinator, given: Given) -> None:
 
 
 def list_report(caller: Coordinator, given: Given) -> Released:
-    """Require that every node serves, then record the list and release the lock."""
+    """Require that every node serves, then record the list, if all have it, and release the lock."""
     require_all_back(caller, given)
-    end = {"servers": given.known.timelock["servers"], "new_list": None}
+    servers, used = given.known.timelock["servers"], given.plan.used_servers.values()
+    all_have_it = given.plan.todo == NEW_LIST or all(in_order(list(one)) == in_order(servers) for one in used)
+    end = {"servers": servers, "new_list": None} if all_have_it else {}
     return Released.of(update_record(caller, given.known, "released", changes=end))
 
 

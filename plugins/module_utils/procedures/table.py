@@ -13,9 +13,21 @@ from collections.abc import Callable, Mapping
 from typing import NamedTuple
 
 from ..planning.checks.client_migration import AUTOMATED
-from ..planning.facts import MIGRATE, MOVES, NEW_LIST, REHEARSE, RENAME, REVERSE, ROLLING
+from ..planning.facts import GO_BACK, MIGRATE, MOVES, NEW_LIST, REHEARSE, RENAME, REVERSE, ROLLING, START
 from ..planning.service_plan import ServicePlan, service_plans
-from . import automated, fence, first_wave, leave_namespace, migrate, prepare, rehearsal, rename, rollback, rolling
+from . import (
+    automated,
+    fence,
+    first_wave,
+    leave_namespace,
+    migrate,
+    prepare,
+    put_back,
+    rehearsal,
+    rename,
+    rollback,
+    rolling,
+)
 from .coordinator import Coordinator
 from .failure import steps as failure
 from .given import Given
@@ -89,6 +101,8 @@ STEPS = {
     "try_hold": Step("Try to start the held nodes", "Try the hold"),
     "start_as_before": Step("Start the nodes as before", "Start as before", (Task(rehearsal.as_before, _RECORD),)),
     "rehearsal_report": Step("Report", "Report", (Task(rehearsal.rehearsal_report, _RECORD),)),
+    "go_back": Step("Start the nodes as before", "Start as before", (Task(put_back.go_back, _RECORD),)),
+    "back_report": Step("Report", "Report", (Task(put_back.back_report, _RECORD),)),
 
     "give_up": Step(
         "Give up the start on TimeLock", "Give up",
@@ -144,6 +158,7 @@ PROCEDURES = {
     NEW_LIST: ("prepare", "node_by_node", "list_report"),
     REHEARSE: ("prepare", "stop", "read", "try_hold", "start_as_before", "rehearsal_report"),
     ROLLING: ("prepare", "node_by_node", "rehearsal_report"),
+    GO_BACK: ("prepare", "quiet_stop", "go_back", "back_report"),
 }  # fmt: skip
 """The steps of each procedure. A service that has failed is put back at the end, and where a procedure has PUT_BACK."""
 
@@ -163,20 +178,22 @@ def procedures_by_service(services: Mapping[str, Mapping], repair: bool) -> dict
 def _procedure_to_take(plan: ServicePlan, repair: bool) -> str:
     if plan.rehearsal == ROLLING:
         return ROLLING
-    return AUTOMATED if plan.todo == MIGRATE and plan.migration == AUTOMATED and not repair else plan.todo
+    if plan.todo == MIGRATE and plan.migration == AUTOMATED and not (repair or plan.repairing):
+        return AUTOMATED
+    return procedure_taken(plan.todo, [])
 
 
 def procedure_taken(todo: str, reached: list) -> str:
     """The procedure that a service took, from its plan's ``todo`` and the steps that it ``reached``."""
     if todo == REHEARSE and "node_by_node" in reached:
         return ROLLING
-    if todo in (REVERSE, RENAME, NEW_LIST, REHEARSE):
-        return todo
+    if todo in MOVES and todo != MIGRATE:
+        return NEW_LIST if todo == START else todo
     return AUTOMATED if "own_migration" in reached else MIGRATE
 
 
 def playbook_of_run(direction: str, rehearsing: bool, repair: bool) -> str:
-    """The playbook that a run was called by, which is the one to call again."""
+    """The playbook of a procedure, as the nodes are told."""
     of_migration = "rehearse.yml" if rehearsing else "repair.yml" if repair else "migrate.yml"
     return {REVERSE: "reverse.yml", RENAME: "rename_namespace.yml", NEW_LIST: "server_list.yml"}.get(
         direction, of_migration
@@ -193,11 +210,16 @@ def title(step: str, procedure: str = MIGRATE) -> str:
 
 _OF_THE_COORDINATOR = (
     "read", "fast_forward", "restart_first", "report", "reverse_restore", "reverse_report", "rename_read",
-    "rename_report", "list_report", "rehearsal_report",
+    "rename_report", "list_report", "rehearsal_report", "back_report",
 )  # fmt: skip
 
 
-_FILES = {NEW_LIST: "new_list", AUTOMATIC_ROLLBACK: "rollback/automatic", RENAME_BACK: "rollback/rename_back"}
+_FILES = {
+    NEW_LIST: "new_list",
+    GO_BACK: "abort",
+    AUTOMATIC_ROLLBACK: "rollback/automatic",
+    RENAME_BACK: "rollback/rename_back",
+}
 
 
 def steps_for_role(procedure: str) -> dict:

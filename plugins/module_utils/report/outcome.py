@@ -9,8 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from ..bound import ACTIVE
-from ..planning.facts import REHEARSED, REVERSED
-from ..planning.outputs.verdict import FAILED, LISTED, MIGRATED, RENAMED, as_text
+from ..planning.outputs.verdict import DONE as OUTCOME_OF, FAILED, MIGRATED, as_text
 from ..procedures.table import PUT_BACK
 from ..run import journal
 from .outage import (
@@ -24,12 +23,6 @@ from .outage import (
     part_in,
     seconds_between,
 )
-
-_OUTCOMES = {
-    "report": MIGRATED, "reverse_report": REVERSED, "rename_report": RENAMED, "list_report": LISTED,
-    "rehearsal_report": REHEARSED,
-}  # fmt: skip
-"""The outcome of a service that has completed its last step, by that step's name."""
 
 
 def ends_of(lines: Mapping, services: Mapping, directory: str) -> dict:
@@ -61,7 +54,7 @@ def ended(lines: list, plan: dict, earlier: Sequence[Part] = ()) -> dict:
     last = part.steps[-1]
     well = _at(own, last, "handover_record", DONE)
     failed = effects[-1]["came"] not in DONE or any(line["step"] == PUT_BACK for line in effects)
-    told: dict = {"outcome": _OUTCOMES[last] if well else FAILED if failed else None}
+    told: dict = {"outcome": OUTCOME_OF.get(plan["todo"], MIGRATED) if well else FAILED if failed else None}
     read = _seen(own, "read", journal.LOOKS["timestamp_info"])
     told["ts"] = None if read is None else as_text(read.get("bound" if read.get("state") == ACTIVE else "backup"))
     fresh = _seen(own, "read_back", journal.LOOKS["timelock_info"])

@@ -10,6 +10,7 @@ depth and alphabet. The other service may then lose a node, which keeps issuing 
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 
 from ansible.errors import AnsibleError
@@ -17,6 +18,7 @@ from ansible.inventory.group import Group, to_safe_group_name
 from ansible.inventory.host import Host
 from ansible.template import Templar
 
+from ...module_utils.planning.facts import grouped
 from .task_variables import TaskVariables
 from .variable_places import Place, VariablePlaces, texts_in
 
@@ -28,9 +30,12 @@ def named_nodes(nodes: list[dict], places: VariablePlaces, seen: TaskVariables, 
     """``nodes``, each with ``named``: every service that it is assigned to, with the first place that does so.
 
     ``in_group_of`` has those of them that one of its groups is called after. ``hides_group`` says whether a group has
-    the host's name. The nodes are those of the whole fleet, as the filter fleet_nodes gives them.
+    the host's name. ``group`` is the group that is called after its service and has just that service's nodes, or None.
+    The nodes are those of the whole fleet, as the filter fleet_nodes gives them.
     """
     groups = {spelt: name for name in {node["service"] for node in nodes} for spelt in (name, _as_a_group(name))}
+    members = grouped((node["service"], node["name"]) for node in nodes)
+    own_groups = {service: _own_group(service, hosts, places) for service, hosts in members.items()}
     found = []
     for node in nodes:
         host = places.inventory.get_host(node["name"])
@@ -39,8 +44,19 @@ def named_nodes(nodes: list[dict], places: VariablePlaces, seen: TaskVariables, 
         own = {group.name for group in host.get_groups()}
         in_group_of = [one for one in named if {one, _as_a_group(one)} & own]
         hides_group = host.name in places.inventory.groups
-        found.append({**node, "named": named, "in_group_of": in_group_of, "hides_group": hides_group})
+        told = {"named": named, "in_group_of": in_group_of, "hides_group": hides_group}
+        found.append({**node, **told, "group": own_groups[node["service"]]})
     return found
+
+
+def _own_group(service: str, hosts: list[str], places: VariablePlaces) -> str | None:
+    """As a pattern, a name with other characters may mean more, and a host's name selects that host."""
+    inventory = places.inventory
+    for name in (service, _as_a_group(service)):
+        is_plain = re.fullmatch(r"\w[\w-]*", name or "") and name in inventory.groups and name not in inventory.hosts
+        if is_plain and {host.name for host in inventory.groups[name].get_hosts()} == set(hosts):
+            return name
+    return None
 
 
 def _as_a_group(name: str) -> str:

@@ -6,12 +6,14 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from datetime import datetime
 from pathlib import Path
 
 from jinja2 import Environment, FileSystemLoader, StrictUndefined
 from markupsafe import Markup
 
+from ...module_utils.planning.facts import REVERSE
 from ...module_utils.planning.fleet import alike
 from ...module_utils.planning.outputs import verdict
 from ...module_utils.planning.outputs.expected import format_duration, seconds_of
@@ -28,7 +30,8 @@ _VERBS = {
     "server_list.yml": verdict.LISTED,
     "rehearse.yml": verdict.REHEARSED,
 }
-_DONE = (verdict.MIGRATED, *_VERBS.values())
+_WAYS_OUT = ("resume.yml", "abort.yml")
+_DONE = (verdict.MIGRATED, *verdict.DONE.values())
 _TONES = {**dict.fromkeys(_DONE, "good"), verdict.FAILED: "bad", "refused": "bad"}
 
 
@@ -40,7 +43,7 @@ def page(report: dict) -> str:
     environment.filters.update(moment=_moment, clock=_clock, grouped=words.grouped, seconds=_seconds)
     way_back = report["playbook"] == _REVERSE
     services = [
-        _service(name, service, f"service-{number}", way_back)
+        _service(name, service, f"service-{number}", way_back or service["todo"] == REVERSE)
         for number, (name, service) in enumerate(report["services"].items(), 1)
     ]
     outcomes = [service["end"]["outcome"] for service in services]
@@ -50,7 +53,7 @@ def page(report: dict) -> str:
         services=services,
         began=min((step["began"] for step in taken), default=None),
         took=_took(taken, report["expected"]),
-        headline=_headline(outcomes, _VERBS.get(report["playbook"], verdict.MIGRATED)),
+        headline=_headline(outcomes, report["playbook"]),
         numbers=SERIES,
         unprovable=UNPROVABLE,
     )
@@ -62,7 +65,10 @@ def _took(taken: list, expected: dict | None) -> str | None:
     return f"{format_duration(seconds_of(taken))} (expected {format_duration(expected['run_seconds'])})"
 
 
-def _headline(outcomes: list, what: str) -> str:
+def _headline(outcomes: list, playbook: str) -> str:
+    if playbook in _WAYS_OUT:
+        return ", ".join(f"{count} {what}" for what, count in Counter(outcomes).items())
+    what = _VERBS.get(playbook, verdict.MIGRATED)
     done = outcomes.count(what)
     noun = "service" if len(outcomes) == 1 else "services"
     if done == len(outcomes):

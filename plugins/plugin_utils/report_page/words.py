@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ...module_utils.planning.facts import ACCEPTED, NEW_LIST, REHEARSE, RENAME, REVERSE
+from ...module_utils.planning.facts import ACCEPTED, GO_BACK, NEW_LIST, REHEARSE, RENAME, REVERSE, START
 from ...module_utils.planning.outputs import verdict
 from ...module_utils.procedures.table import PUT_BACK, ROLLBACK_STEPS
 from ...module_utils.report.history import BOUND, FRESH
@@ -98,7 +98,7 @@ def _proved(end: dict, kind: str) -> set:
 
 def _of_numbers(service: dict) -> list:
     end, said = service["end"], []
-    if service["todo"] == NEW_LIST:
+    if service["todo"] in (NEW_LIST, START, GO_BACK):
         return []
     if service["todo"] == REVERSE:
         return [f"The bound was made live at {grouped(end['restored_to'])}."] if end["restored_to"] else []
@@ -126,6 +126,8 @@ def _of_the_end(service: dict) -> list:
         verdict.REVERSED: "on their embedded timestamps",
         verdict.LISTED: "on TimeLock with the inventory's list of servers",
         verdict.REHEARSED: "as before",
+        verdict.WAS_PUT_BACK: "as before",
+        verdict.STARTED: "on TimeLock",
     }
     if end.get("turned_back"):
         back = f"The bound was made live at {grouped(end['restored_to'])}."
@@ -157,7 +159,7 @@ def caption(service: dict) -> str:
     if service["todo"] == REVERSE:
         above = "All that TimeLock gave out is below the bound that was made live; all that is taken now is above."
         return above if end["restored_to"] else ""
-    if not end["ts"] or service["todo"] in (REHEARSE, NEW_LIST):
+    if not end["ts"] or service["todo"] in (REHEARSE, NEW_LIST, START, GO_BACK):
         return ""
     old, new = ("old namespace", "the new one") if service["todo"] == RENAME else ("old timestamp service", "TimeLock")
     return f"All that the {old} can have issued is at or below TS; all that {new} gives the service is above."
@@ -274,7 +276,7 @@ def _proof(service: dict, proof: dict) -> dict:
 
 def _how(todo: str, proof: dict) -> tuple:
     kind = proof["kind"]
-    if kind == "serving" and (proof["step"] == PUT_BACK or todo == REHEARSE):
+    if kind == "serving" and (proof["step"] == PUT_BACK or todo in (REHEARSE, GO_BACK)):
         return _HOW_PUT_BACK
     if todo == RENAME and kind == "timelock" and not _forwarded(proof):
         return _HOW_LEFT

@@ -10,8 +10,8 @@
   vars:
     atlasdb_timelock_block: "{{ timelock_client_block }}"
     atlasdb_reverse: "{{ timelock_reversing }}"
-    atlasdb_rename_to: "{{ timelock_rename_to if timelock_renaming else '' }}"
-    atlasdb_new_list: "{{ timelock_direction == 'new list' }}"
+    atlasdb_rename_to: "{{ timelock_new_namespace }}"
+    atlasdb_new_list: "{{ timelock_request.direction == 'new list' }}"
     atlasdb_tries_timelock: "{{ timelock_starts_nodes | default(true) }}"
   when:
     - atlasdb_service_name | default('') is string

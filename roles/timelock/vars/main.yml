@@ -6,16 +6,27 @@
 timelock_first_plan: >-
   {{ hostvars['localhost'].timelock_plan | default(undef('no plan' | atlasdb.timelock.refusal_for)) }}
 timelock_run_id: "{{ timelock_first_plan.run_id }}"
+timelock_way_out: "{{ timelock_direction if timelock_direction in ['resume', 'abort'] else '' }}"
+timelock_playbook: "{{ timelock_way_out ~ '.yml' if timelock_way_out else timelock_procedure_playbook }}"
+
+# What is asked for the service: what the playbook is for, or what resume.yml or abort.yml has chosen by its record.
+timelock_choices: "{{ hostvars['localhost'].timelock_chosen_ways | default({}) }}"
+timelock_request: >-
+  {{ timelock_choices.get(atlasdb_service_name | default('') | string)
+       or {'direction': 'migrate', 'repair': false, 'rehearsal': none}
+     if timelock_direction in ['resume', 'abort']
+     else {'direction': timelock_direction, 'repair': timelock_repair | bool,
+           'rehearsal': ('rolling' if timelock_rehearse_rolling | bool else 'whole')
+                        if timelock_rehearsing | default(false) else none} }}
 timelock_reversing: >-
-  {{ timelock_direction == 'reverse' or (timelock_direction == 'migrate' and timelock_has_turned | default(false)) }}
-timelock_renaming: "{{ timelock_direction == 'rename' }}"
+  {{ timelock_request.direction in (['reverse', 'migrate'] if timelock_has_turned | default(false) else ['reverse']) }}
+timelock_renaming: "{{ timelock_request.direction == 'rename' }}"
 timelock_new_namespace: >-
   {{ '' if not timelock_renaming else timelock_planned.renamed_from if timelock_has_turned | default(false)
-     else timelock_rename_to }}
-timelock_playbook: >-
-  {{ timelock_direction | atlasdb.timelock.called_as(timelock_rehearsing | default(false), timelock_repair | bool) }}
-timelock_rehearsal: >-
-  {{ ('rolling' if timelock_rehearse_rolling | bool else 'whole') if timelock_rehearsing | default(false) else none }}
+     else timelock_request.rename_to | default(timelock_rename_to) }}
+timelock_rehearsal: "{{ timelock_request.rehearsal }}"
+timelock_procedure_playbook: >-
+  {{ timelock_request.direction | atlasdb.timelock.called_as(timelock_rehearsal is truthy, timelock_request.repair) }}
 timelock_title: "{{ timelock_steps.titles[timelock_step] }}"
 # All hosts use one folder: the default is beside the inventory, and there may be several inventories.
 timelock_reports: "{{ hostvars['localhost'].timelock_report_folder }}"
@@ -23,10 +34,12 @@ timelock_verdict: >-
   {{ timelock_first_plan | atlasdb.timelock.run_verdict(
      hostvars, timelock_reports ~ '/' ~ timelock_run_id ~ '.jsonl', ansible_check_mode, timelock_called) }}
 timelock_called: >-
-  {{ timelock_playbook ~ (' -e ' ~ ('timelock_rename_to=' ~ timelock_rename_to) | quote if timelock_renaming
-     else ' -e timelock_rehearse_rolling=true' if timelock_rehearsal == 'rolling'
+  {{ timelock_playbook ~ (' -e ' ~ ('timelock_rename_to=' ~ timelock_rename_to) | quote
+       if timelock_direction == 'rename'
+     else ' -e timelock_rehearse_rolling=true' if timelock_rehearsal == 'rolling' and not timelock_way_out
      else ' -e timelock_lost=true' ~ (' -e timelock_highest_issued=' ~ timelock_highest_issued | quote
-          if timelock_highest_issued else '') if timelock_reversing and timelock_lost | bool else '') }}
+          if timelock_highest_issued else '') if timelock_is_lost else '') }}
+timelock_is_lost: "{{ timelock_lost | bool and timelock_direction in ['reverse', 'resume', 'abort'] }}"
 
 # TimeLock, as the controller and the nodes reach it.
 timelock_urls: "{{ timelock_server_urls | atlasdb.timelock.base_urls(timelock_protocol) }}"
@@ -53,9 +66,9 @@ timelock_settings: >-
     'view': timelock_planned.view or {'kind': 'store'},
     'other_clients': timelock_planned.known_clients,
     'run_id': timelock_run_id,
-    'direction': timelock_direction,
+    'direction': timelock_request.direction,
     'way': timelock_planned_way,
-    'playbook': timelock_playbook,
+    'playbook': timelock_procedure_playbook,
     'timelock': timelock_connection,
     'take_over': timelock_take_over_run or none,
     'ignore_sessions': [timelock_ignore_sessions] | flatten | select | list,

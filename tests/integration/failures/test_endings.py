@@ -155,7 +155,8 @@ def test_once_a_node_may_have_been_on_a_timelock_that_is_gone_the_run_names_both
         assert "timelock-unreachable" in screen(run) and "Nothing can check it" in screen(run), run.tail
         when_back, when_lost = run.commands
         status = services.play("status.yml").output
-        assert when_back.endswith("migrate.yml") and when_back in status and when_lost in status
+        assert "resume.yml" in when_back and "abort.yml" in when_lost
+        assert when_back in status and when_lost in status
         back = services.type(when_lost.replace("NUMBER", str(10**12)))
         assert back.ok, back.tail
         services.assert_as_before()

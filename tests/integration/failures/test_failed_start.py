@@ -126,7 +126,7 @@ def test_without_the_way_back_a_corrected_inventory_gives_the_switched_node_the_
         assert services.store(service)[0] == INVALIDATED and set(services.modes().values()) == {None}
 
         services.set(**QUICK)
-        assert failed_starts.follow_advice(services) == "migrate.yml"
+        assert failed_starts.follow_advice(services) == "resume.yml"
         services.assert_migrated()
         assert not any(text in first.runtime_path.read_text() for text in ("wrong-", dead))
         assert services.migrate().changed == {}
@@ -150,8 +150,8 @@ def test_a_way_back_that_fails_too_says_both_causes_and_its_advice_brings_the_se
         first, cause, left = _lines_of(run, service)
         assert first.startswith("failed, and is down") and failed_starts.CAUSE in cause, run.tail
         assert "the rollback has failed too" in left and "timelock-not-quiet" in left
-        assert run.last_screen[-1].endswith(f"reverse.yml --limit {node.name}")
-        assert failed_starts.follow_advice(services) == "reverse.yml"
+        assert run.last_screen[-1].endswith(f"resume.yml --limit {service.name}")
+        assert failed_starts.follow_advice(services) == "resume.yml"
         services.assert_as_before()
 
 
@@ -192,7 +192,7 @@ def test_a_run_that_is_killed_on_its_own_way_back_is_ended_by_what_status_names(
             kill_past(services, "migrate.yml", effect, after=("node-unhealthy",))
         for effect in (intent, live):
             kill_past(services, "migrate.yml", effect, after=("node-unhealthy",))
-            assert failed_starts.follow_advice(services) == "reverse.yml"
+            assert failed_starts.follow_advice(services) == "resume.yml"
             services.assert_as_before()
         kill_past(services, "migrate.yml", last, after=("node-unhealthy",))
         services.assert_as_before()

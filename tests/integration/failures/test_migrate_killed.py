@@ -137,7 +137,6 @@ def test_ways_back_killed_past_each_effect_leave_what_the_next_one_finishes(lab,
         services.set(timelock_quiet_seconds=1)
         services.migrate()
         (service,) = services.services
-        nodes = ",".join(node.name for node in service.nodes)
         on_the_bound = [one.moment("after") for one in usual_effects(REVERSE_STEPS) if one.module == RESTORE]
         for moment in moments_of(REVERSE_STEPS) if store == POSTGRES else on_the_bound:
             kill_at(services, "reverse.yml", moment)
@@ -145,7 +144,7 @@ def test_ways_back_killed_past_each_effect_leave_what_the_next_one_finishes(lab,
                 reasons = services.refused(asked=(service.name,)).reasons
                 assert any(": reverse-unfinished: " in reason for reason in reasons), reasons
                 rows = services.play("status.yml").said("Show where every service is")
-                assert re.search(rf" rolling back\b.*/reverse.yml --limit {nodes}$", rows[1]), rows
+                assert re.search(rf" rolling back\b.*/resume.yml --limit {service.name}$", rows[1]), rows
         run = services.play("reverse.yml")
         assert run.ok, run.tail
         services.assert_as_before()

@@ -107,5 +107,5 @@ def test_a_rehearsal_that_is_killed_past_each_effect_goes_on_by_what_status_name
     with fleet(lab, tmp_path, nodes, rate=2) as services:
         for effect in effects[:-1]:
             kill_past(services, "rehearse.yml", effect, *options)
-        assert failed_starts.follow_advice(services) == "rehearse.yml"
+        assert failed_starts.follow_advice(services) == "resume.yml"
         services.assert_as_before()

@@ -164,7 +164,9 @@ def test_repairs_killed_after_each_effect_one_after_the_other_leave_what_the_nex
             if moment.startswith("after-report"):
                 continue  # it had ended
             lines = _said(services.play("status.yml"), service)
-            assert any(", type: " in line and line.endswith(("repair.yml", "migrate.yml")) for line in lines), lines
+            # The lock alone begins no repair.
+            commands = ("repair.yml", f"resume.yml --limit {service.name}")
+            assert any(", type: " in line and line.endswith(commands) for line in lines), lines
         run = services.play("repair.yml", *ACCEPTED)
         assert run.ok, run.tail
         services.assert_migrated()

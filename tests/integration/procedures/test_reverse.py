@@ -282,7 +282,7 @@ def test_a_bound_that_timelock_comes_past_under_nodes_that_serve_is_raised_once_
             by_hand.fast_forward(lab, service.name, past)
             run = services.play("reverse.yml")
             assert not run.ok and "timelock-not-quiet" in run.codes, run.tail
-            assert "stop every node of the service" in run.tail and "reverse.yml" in run.commands[0]
+            assert "stop every node of the service" in run.tail and "resume.yml" in run.commands[0]
             service.stop()
         (raising,) = rare_effects("reverse_restore")
         kill_past(services, "reverse.yml", raising)
@@ -446,14 +446,15 @@ def test_no_number_has_to_be_named_where_timelock_is_lost_before_any_node_was_on
         backup = services.store(service)[1]
         file = tmp_path / "status.json"
         status = services.play("status.yml", "-e", f"timelock_status_file={file}")
-        assert run.commands[1].endswith("-e timelock_lost=true") and run.commands[1] in status.output, status.tail
+        assert run.commands[1].endswith(f"abort.yml --limit {service.name}"), run.tail
+        assert run.commands[1] in status.output, status.tail
 
-        kill_at(services, "reverse.yml", "begin-reverse_configure", *without)
+        kill_at(services, "abort.yml", "begin-reverse_configure")
         kill_at(services, "reverse.yml", "begin-reverse_restore", *without)
         services.play("status.yml", "-e", f"timelock_status_file={file}")
         do = json.loads(file.read_text())["services"][service.name]["status"]["do"]
-        assert do.endswith(f"-e timelock_lost=true -e timelock_highest_issued={backup + 1}")
-        run = services.play("reverse.yml", *without)
+        assert do == f"resume.yml --limit {service.name}"
+        run = services.play(*do.split())
         assert run.ok, run.tail
         services.assert_as_before()
         state, bound = services.store(service)

@@ -148,7 +148,7 @@ def test_no_node_is_stopped_while_another_is_down_and_the_run_fails_until_all_se
     service.stop()
     said = migrated.play("status.yml").said()
     assert any("migrated, down" in line for line in said) and f"{first.name}, {second.name}: down." in " ".join(said)
-    assert failed_starts.follow_advice(migrated) == "server_list.yml"
+    assert failed_starts.follow_advice(migrated) == "resume.yml"
     migrated.assert_migrated()
 
 

@@ -80,7 +80,7 @@ def test_what_a_later_release_left_is_reported_migrated_by_its_plan_and_goes_bac
         assert failed >= {named["held"].name, named["invalidated"].name}, status.tail
 
         held, serving = named["held_for_a_list"].nodes
-        listed = services.play("server_list.yml", "--limit", held.service.name)
+        listed = services.play("resume.yml", "--limit", held.service.name)
         assert listed.ok, listed.tail
         texts = [node.config_path.read_text() for node in (held, serving)]
         assert all(url in text for text in texts for url in lab.settings.timelock_urls)

@@ -15,7 +15,7 @@ from ..facts import HELD, MIGRATE, TIMELOCK, Course, Node, Service
 def has_served(service: Service) -> bool:
     """Whether a node is known to have served on TimeLock since the bound was last used."""
     written = [one["number"] for one in service.store.get("corroboration") or []]
-    if _has_ended(service) or any(_is_above_bound(service, number) for number in written):
+    if has_ended(service) or any(_is_above_bound(service, number) for number in written):
         return True
     return any(node.mode == TIMELOCK and node.serves and _is_connected(service, node) for node in service.read)
 
@@ -26,7 +26,7 @@ def _is_connected(service: Service, node: Node) -> bool:
     return any(split(pair["remote"])[1] in ports for pair in node.process.sockets)
 
 
-def _has_ended(service: Service) -> bool:
+def has_ended(service: Service) -> bool:
     """Whether a run has finished a migration from this bound. Later runs may have renamed the service since."""
     return _is_above_bound(service, (service.record.get("numbers") or {}).get("fresh", 0))
 
@@ -39,7 +39,7 @@ def _is_above_bound(service: Service, number: int | str) -> bool:
 def stranded_nodes(service: Service) -> list[Node]:
     """The nodes that still have the file which the unfinished migration gave them, and do not serve with it."""
     unfinished = service.request.direction == MIGRATE and service.record.began == MIGRATE
-    if not unfinished or _has_ended(service) or not (service.invalidated or service.record.client_may_migrate):
+    if not unfinished or has_ended(service) or not (service.invalidated or service.record.client_may_migrate):
         return []
     served = has_served(service)
     switched = [node for node in service.read if node.facts.get("anew")]

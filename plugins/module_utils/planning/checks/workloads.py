@@ -42,8 +42,10 @@ def _outage_by_list(service: Service, node: Node) -> str:
 
 
 def _is_left_by_a_run(service: Service) -> bool:
-    """A run that brings a new list is on record by that list alone."""
-    return service.record.unfinished or bool(service.request.direction == NEW_LIST and service.record.get("new_list"))
+    """A run that brings a new list is on record by that list alone, and one that only starts nodes by its lock."""
+    request, record = service.request, service.record
+    is_begun = record.get("new_list") or (request.starts_only and record.get("holder"))
+    return record.unfinished or bool(request.direction == NEW_LIST and is_begun)
 
 
 def _procedure(service: Service, node: Node) -> Iterator[Refusal]:
@@ -51,7 +53,7 @@ def _procedure(service: Service, node: Node) -> Iterator[Refusal]:
     missing = (
         (request.rehearsal == ROLLING, "A rolling rehearsal", "Rehearse it without timelock_rehearse_rolling."),
         (
-            request.direction == MIGRATE and request.migration == AUTOMATED,
+            request.direction == MIGRATE and request.migration == AUTOMATED and not request.puts_back,
             "The client's own migration",
             "Set timelock_migration to manual.",
         ),
@@ -80,7 +82,7 @@ def _proxy(service: Service, node: Node) -> Iterator[Refusal]:
 
 def _lost_pods(service: Service, node: Node) -> Iterator[Refusal | str]:
     """Pods whose end no stop can be sure to see. A rollback lets the old login in again, so no fence helps there."""
-    if service.request.direction == MIGRATE and asks_for_fence(service.store):
+    if service.request.direction == MIGRATE and asks_for_fence(service.store) and not service.request.puts_back:
         return
     if node.workload["ending"] and not _is_left_by_a_run(service):
         found = f"{node.name}: the deletion of {', '.join(node.workload['ending'])} has not ended."

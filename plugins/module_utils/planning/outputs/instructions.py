@@ -12,6 +12,7 @@ from typing import Any, NamedTuple
 
 from ..next_command import NUMBER
 from ..node_state import NodeState, group_by_text
+from ..ways_out import ABORT
 
 STATUS = "status.yml"
 
@@ -58,6 +59,8 @@ def _purpose_of(fallback: str) -> str:
             f"If TimeLock is lost for good, find a {NUMBER} above every timestamp that it has issued (see 'TimeLock is"
             " lost' in the runbook). Nothing can check it, and one that is too low corrupts the data. Then"
         )
+    if fallback.startswith(f"{ABORT}.yml"):
+        return "To give up, and go back to where it was"
     return "If the cause cannot be fixed, go back to the old configuration. For that"
 
 

@@ -70,4 +70,6 @@ def plan_lines(
         lines += plan["diff_lines"]
     if plan["left_out"]:
         lines += [f"{', '.join(plan['left_out'])} left out:", *plan["reasons"]]
+    elif not plan["refused"]:
+        lines += plan["reasons"]
     return lines

@@ -12,6 +12,7 @@ from ...bound import ACTIVE
 from ...printable import printable
 from ...refusal import Refusal
 from ..facts import (
+    GO_BACK,
     LEFT_ALONE,
     MIGRATED,
     MOVES,
@@ -25,6 +26,7 @@ from ..facts import (
     RENAMED,
     REVERSE,
     REVERSED,
+    START,
     WAS_PUT_BACK,
 )
 from ..node_state import UNKNOWN, availability, states_of
@@ -45,13 +47,22 @@ WOULD_RENAME = "would be renamed"
 LEFT_OUT = "left out"
 
 LISTED = "given the list"
+STARTED = "started"
 
 AFTER_THE_STEPS = ("steady", "verdict")
 """Where a service can fail although all steps of its procedure were done."""
 
-DONE = {REVERSE: REVERSED, RENAME: RENAMED, NEW_LIST: LISTED, REHEARSE: REHEARSED}
+DONE = {
+    REVERSE: REVERSED,
+    RENAME: RENAMED,
+    NEW_LIST: LISTED,
+    REHEARSE: REHEARSED,
+    GO_BACK: WAS_PUT_BACK,
+    START: STARTED,
+}
 _WOULD = {
     REVERSE: WOULD_REVERSE, RENAME: WOULD_RENAME, NEW_LIST: "would get the list", REHEARSE: "would be rehearsed",
+    GO_BACK: "would be put back", START: "would be started",
 }  # fmt: skip
 TO_BE = {**DONE, REVERSE: "rolled back"}
 """The word for a service that has gone its way, except for a migration."""
@@ -176,12 +187,17 @@ def _elsewhere(service: ServicePlan, now: ServicePlan, was_moved: bool) -> Refus
     status = status_of(now)
     if status["alarming"] or now.store is None:
         return Refusal(**status["first"])
-    on_timelock = service.todo not in (REVERSE, REHEARSE)
-    is_there = now.migrated and now.namespace == service.namespace if on_timelock else _is_embedded(now)
+    on_timelock = service.store != ACTIVE if service.todo == GO_BACK else service.todo not in (REVERSE, REHEARSE)
+    is_there = now.migrated and now.namespace == _namespace(service) if on_timelock else _is_embedded(now)
     if is_there or not was_moved or None in now.modes.values():
         return None
     found = f"The store is {now.store}, and the nodes' configurations are: {status['configuration']}."
     return Refusal("config-drifted", found, "Find who has changed the service since its last step.")
+
+
+def _namespace(service: ServicePlan) -> str | None:
+    """The namespace that the service is to have. A rename that is put back stays with the one that it was leaving."""
+    return service.renamed_from if service.todo == GO_BACK and service.renamed_from else service.namespace
 
 
 def _is_embedded(now: ServicePlan) -> bool:
@@ -266,8 +282,8 @@ def _end(service: ServicePlan, voice: dict, times: dict) -> dict:
         "outcome": came,
         "already": service.todo == NOTHING,
         "refused_for": [refusal["code"] for refusal in service.refusals],
-        "namespace": service.namespace,
-        "renamed_from": service.renamed_from,
+        "namespace": _namespace(service),
+        "renamed_from": None if service.todo == GO_BACK else service.renamed_from,
         "ts": (voice.get("timelock_bound") or {}).get("ts") or as_text(service.backup),
         "restored_to": (voice.get("timelock_read_back") or {}).get("bound"),
         "fresh_before_start": as_text((voice.get("timelock_read_back") or {}).get("fresh_timestamp")),

@@ -78,7 +78,7 @@ def check_node_to_spare(service: Service, planned: Course) -> list[Refusal]:
     ]
 
 
-_OF_TIMELOCK = (
+OF_TIMELOCK = (
     timelock_checks.check_timelock_answers,
     timelock_checks.check_timelock_ready,
     reach_checks.check_nodes_reach_timelock,
@@ -87,7 +87,7 @@ _OF_TIMELOCK = (
 
 def check_as_migration(service: Service, planned: Course) -> list[Refusal | str]:
     """What a migration would find. Nodes that an unfinished run has stopped start again whatever TimeLock does."""
-    checks = [check for check in migrate.CHECKS if not (service.record.unfinished and check in _OF_TIMELOCK)]
+    checks = [check for check in migrate.CHECKS if not (service.record.unfinished and check in OF_TIMELOCK)]
     return [finding for check in checks for finding in check(service, planned)]
 
 

@@ -242,8 +242,8 @@ _AS_STATUS_SAYS = (
     " names."
 )
 _GIVE_UP = (
-    "A migration of it began, and did not end. Run migrate.yml again, which ends it, or see 'Giving up before the"
-    " invalidation' in the runbook."
+    "A migration of it began, and did not end. Run migrate.yml again, which ends it, or see 'No playbook can"
+    " run' in the runbook."
 )
 _NO_COPY = "There is no copy of the configuration file that the node {} had before it was switched to TimeLock."
 _GIVE_IT_ONE = (

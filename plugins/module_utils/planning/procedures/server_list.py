@@ -23,6 +23,7 @@ from ..facts import HELD, NEW_LIST, NOTHING, Course, Service, in_turns
 def course(service: Service) -> Course:
     """Nodes take turns, since each continues with the same counter."""
     old = [node.name for node, used, named in configuration_checks.lists_of_servers(service) if _differ(used, named)]
+    old = [] if service.request.starts_only else old
     down = [node.name for node in service.read if not node.serves]
     hanging = [node.name for node in service.read if node.name in down and node.running and not node.may_be_starting]
     stop = [node.name for node in service.read if node.name in (*old, *hanging) or node.mode == HELD]

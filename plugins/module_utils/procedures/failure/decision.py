@@ -32,7 +32,15 @@ MAY_BE_ELSEWHERE, IS_NOT_ON_RECORD = "elsewhere", "not_on_record"
 FIRST_STARTS = ("restart_first", "own_migration")
 """The steps of a migration in which the first node starts on TimeLock."""
 
-_BEFORE_ANY_NODE = ("prepare", "quiet_stop", "rename_read", "fast_forward", "rename_read_back")
+_BEFORE_ANY_NODE = (
+    "prepare",
+    "quiet_stop",
+    "rename_read",
+    "fast_forward",
+    "rename_read_back",
+    "go_back",
+    "back_report",
+)
 """The steps of a rollback and of a rename in which no node has its new configuration yet."""
 
 

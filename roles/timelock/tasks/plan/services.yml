@@ -15,16 +15,19 @@
     store_timeout: "{{ timelock_plan_patience | default(0) }}"
     kept: "{{ omit if timelock_plan_kept is none else timelock_plan_kept }}"
     skip_refused: "{{ timelock_skip_refused }}"
+    way_out: "{{ timelock_way_out if timelock_by_record else omit }}"
+    choices: "{{ timelock_choices if timelock_by_record else omit }}"
     repair: "{{ false if timelock_has_turned | default(false) else timelock_repair }}"
     rehearsal: "{{ timelock_rehearsal or omit }}"
-    fresh_timestamps: "{{ timelock_plan_asks | default(not timelock_rehearsal) }}"
+    fresh_timestamps: "{{ timelock_plan_asks | default(timelock_by_record or not timelock_rehearsal) }}"
     server_version: "{{ timelock_server_version | string or omit }}"
-    direction: "{{ 'reverse' if timelock_reversing else timelock_direction }}"
+    direction: >-
+      {{ 'migrate' if timelock_by_record else 'reverse' if timelock_reversing else timelock_request.direction }}
     rename_to: "{{ timelock_new_namespace or omit }}"
     automatic: "{{ timelock_has_turned | default(false) }}"
     history_hours: "{{ timelock_plan_history | default(0) }}"
     highest_issued: >-
-      {{ timelock_highest_issued | string if timelock_lost | bool and timelock_direction == 'reverse' else omit }}
+      {{ timelock_highest_issued | string if timelock_is_lost and not timelock_has_turned | default(false) else omit }}
     servers: "{{ timelock_connection.servers }}"
     ca_path: "{{ timelock_connection.ca_path }}"
     client_cert: "{{ timelock_connection.client_cert }}"
@@ -33,4 +36,6 @@
     timeout: "{{ timelock_connection.timeout }}"
   delegate_to: "{{ timelock_delegate }}"
   become: false
+  vars:
+    timelock_by_record: "{{ timelock_way_out is truthy and not timelock_has_turned | default(false) }}"
   register: timelock_now

@@ -13,8 +13,8 @@
         atlasdb_timelock_block: "{{ timelock_client_block }}"
         atlasdb_reverse: "{{ timelock_reversing }}"
         atlasdb_rename_to: "{{ timelock_new_namespace }}"
-        atlasdb_new_list: "{{ timelock_direction == 'new list' }}"
-        atlasdb_tries_timelock: true
+        atlasdb_new_list: "{{ timelock_request.direction == 'new list' }}"
+        atlasdb_tries_timelock: "{{ timelock_planned_way != 'put back' }}"
 
     - name: Look at the hosts of its store again
       ansible.builtin.include_tasks: plan/probe_store_hosts.yml
@@ -41,7 +41,7 @@
         atlasdb_timelock_block: "{{ timelock_client_block }}"
         atlasdb_reverse: "{{ timelock_reversing }}"
         atlasdb_rename_to: "{{ timelock_namespace if timelock_renaming else '' }}"
-        atlasdb_new_list: "{{ timelock_direction == 'new list' }}"
+        atlasdb_new_list: "{{ timelock_request.direction == 'new list' }}"
         atlasdb_anew: "{{ timelock_part.anew }}"
         atlasdb_run: "{{ timelock_part.run }}"
         timelock_judges: "{{ timelock_part.is_accounted_for | default(false) }}"

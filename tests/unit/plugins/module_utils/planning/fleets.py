@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import copy
 
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import REASONS
 
 SERVERS = ["https://tl-1:8421", "https://tl-2:8421", "https://tl-3:8421"]
@@ -190,3 +191,10 @@ def telling(members: list, settings: dict) -> list:
 
 
 TIMELOCK = {"refusals": [], "namespaces": []}
+
+
+def way_out(found, stores, timelock, **asked):
+    """The plan of resume.yml or abort.yml, which read the services once to choose, and once more to plan."""
+    read = plan_fleet(found, stores, timelock, settings(**asked, choices={}))["services"]
+    choices = {name: one["choice"] for name, one in read.items()}
+    return plan_fleet(found, stores, timelock, settings(**asked, choices=choices))

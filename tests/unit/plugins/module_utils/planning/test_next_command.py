@@ -27,9 +27,9 @@ PUT_BACK = {**ENDED, "outcome": "put back"}
 RENAMING = {"direction": "rename", "rename_to": "shop", "renamed_from": "orders"}
 RENAMING_BACK = {"direction": "rename", "rename_to": "orders", "renamed_from": "shop", "renames_back": True}
 
-MIGRATE, REVERSE, START = "migrate.yml", f"reverse.yml {LIMIT}", f"server_list.yml {LIMIT}"
-LOST = f"{REVERSE} -e timelock_lost=true"
-REHEARSE = f"rehearse.yml {LIMIT} -e timelock_rehearse_rolling=false"
+MIGRATE, REVERSE, RESUME = "migrate.yml", f"reverse.yml {LIMIT}", f"resume.yml {LIMIT}"
+ABORT = f"abort.yml {LIMIT}"
+LOST = f"{ABORT} -e timelock_lost=true"
 TO_SHOP, TO_ORDERS = (f"rename_namespace.yml -e timelock_rename_to={name} {LIMIT}" for name in ("shop", "orders"))
 
 HELD, SERVING, DEAD = ("held",) * 3, ("timelock",) * 3, ("timelock down seen",) * 3
@@ -44,6 +44,8 @@ def plan(states, store=fleets.invalidated, record=None, timelock=THERE, **settin
     nodes = fleets.telling(fleets.nodes(*states), settings)
     found = store(record=None if record is None else fleets.record(**record))
     found["sessions"] = [one for one, node in zip(found["sessions"], nodes, strict=True) if _runs(node)]
+    if "way_out" in settings and "choices" not in settings:
+        return fleets.way_out(nodes, {"orders": found}, timelock, **settings)["services"]["orders"]
     return plan_fleet(nodes, {"orders": found}, timelock, fleets.settings(**settings))["services"]["orders"]
 
 
@@ -59,45 +61,43 @@ def settings_of(command):
     """The request that the playbook in ``command`` makes with its extra variables."""
     playbook, *options = shlex.split(command.replace("NUMBER", "9000000"))
     given = dict(option.removeprefix("timelock_").split("=") for option in options if "=" in option)
+    lost = {"highest_issued": given.get("lost") and given.get("highest_issued", "")}
     return {
+        "resume.yml": {"way_out": "resume", **lost},
+        "abort.yml": {"way_out": "abort", **lost},
         "migrate.yml": {},
         "repair.yml": {"repair": True},
-        "rehearse.yml": {"rehearsal": "rolling" if given.get("rehearse_rolling") == "true" else "whole"},
-        "server_list.yml": {"direction": "new list"},
         "rename_namespace.yml": {"direction": "rename", "rename_to": given.get("rename_to")},
-        "reverse.yml": {
-            "direction": "reverse",
-            "highest_issued": given.get("lost") and given.get("highest_issued", ""),
-        },
+        "reverse.yml": {"direction": "reverse", **lost},
     }[playbook]
 
 
 STATES = {
     "embedded": ((("leader",) * 3, fleets.store, None, fleets.TIMELOCK), {"then": MIGRATE}),
-    "held before the invalidation": ((HELD, fleets.store, {}), {"then": MIGRATE, "otherwise": REHEARSE}),
+    "held before the invalidation": ((HELD, fleets.store, {}), {"then": RESUME, "otherwise": ABORT}),
     "held, and TimeLock is away": (
-        (HELD, fleets.store, {}, AWAY), {"first": "timelock-unreachable", "then": MIGRATE, "otherwise": REHEARSE},
+        (HELD, fleets.store, {}, AWAY), {"first": "timelock-unreachable", "then": RESUME, "otherwise": ABORT},
     ),
-    "held in a rehearsal": ((HELD, fleets.store, {"rehearsal": "whole"}, AWAY), {"then": REHEARSE}),
-    "invalidated": ((HELD, fleets.invalidated, {}), {"then": MIGRATE, "otherwise": REVERSE}),
+    "held in a rehearsal": ((HELD, fleets.store, {"rehearsal": "whole"}, AWAY), {"then": RESUME, "otherwise": ABORT}),
+    "invalidated": ((HELD, fleets.invalidated, {}), {"then": RESUME, "otherwise": ABORT}),
     "invalidated, and TimeLock is away": (
         (HELD, fleets.invalidated, ALL_HELD, AWAY),
-        {"first": "timelock-unreachable", "then": MIGRATE, "otherwise": LOST},
+        {"first": "timelock-unreachable", "then": RESUME, "otherwise": ABORT},
     ),
     "a node was on the TimeLock that is away": (
         (("timelock down seen", "held", "held"), fleets.invalidated, ALL_HELD, AWAY),
-        {"first": "timelock-unreachable", "then": MIGRATE, "otherwise": f"{LOST} -e timelock_highest_issued=NUMBER"},
+        {"first": "timelock-unreachable", "then": RESUME, "otherwise": f"{LOST} -e timelock_highest_issued=NUMBER"},
     ),
     "invalidated by hand": ((("leader down",) * 3, fleets.invalidated, None, fleets.TIMELOCK), {
         "first": "proof-missing", "then": "repair.yml",
     }),
     "migrated": ((SERVING, fleets.invalidated, ENDED), {}),
-    "one migrated node is down": (((*SERVING[:2], DEAD[0]), fleets.invalidated, ENDED), {"then": START}),
-    "all migrated nodes are down": ((DEAD, fleets.invalidated, ENDED), {"then": START, "otherwise": REVERSE}),
-    "rolling back": ((("held timelock",) * 3, fleets.invalidated, {"direction": "reverse"}), {"then": REVERSE}),
+    "one migrated node is down": (((*SERVING[:2], DEAD[0]), fleets.invalidated, ENDED), {"then": RESUME}),
+    "all migrated nodes are down": ((DEAD, fleets.invalidated, ENDED), {"then": RESUME, "otherwise": REVERSE}),
+    "rolling back": ((("held timelock",) * 3, fleets.invalidated, {"direction": "reverse"}), {"then": RESUME}),
     "rollback put back": ((SERVING, fleets.invalidated, {**PUT_BACK, "direction": "reverse"}), {"again": REVERSE}),
-    "half renamed": ((HALF_RENAMED, fleets.invalidated, RENAMING), {"then": TO_SHOP, "otherwise": TO_ORDERS}),
-    "half renamed back": ((HALF_RENAMED, fleets.invalidated, RENAMING_BACK), {"then": TO_ORDERS}),
+    "half renamed": ((HALF_RENAMED, fleets.invalidated, RENAMING), {"then": RESUME, "otherwise": ABORT}),
+    "half renamed back": ((HALF_RENAMED, fleets.invalidated, RENAMING_BACK), {"then": RESUME}),
     "renamed back": ((SERVING, fleets.invalidated, {**RENAMING_BACK, **ENDED}), {"again": TO_SHOP}),
 }  # fmt: skip
 
@@ -128,13 +128,11 @@ def test_a_stopped_node_of_an_embedded_service_is_started_by_hand_unless_more_is
     assert status_for(plan(states, fleets.invalidated, ENDED))["start"] == {}
 
 
-@pytest.mark.parametrize(("playbook", "then"), [("reverse.yml", REVERSE), ("rename_namespace.yml", None)])
-def test_while_the_store_is_away_the_held_nodes_tell_which_playbook_goes_on(playbook, then):
+def test_while_the_store_is_away_held_nodes_tell_that_a_run_is_to_be_resumed():
     nodes = fleets.nodes(*HELD)
-    nodes[1]["look"]["probe"]["epoch"].update(epoch=4, playbook=playbook)
     away = {"orders": {"refusal": Refusal("kvs-unreachable", "Refused.")}}
     status = status_for(plan_fleet(nodes, away, THERE, fleets.settings())["services"]["orders"])
-    assert (status["first"]["code"], status["then"], status["otherwise"]) == ("kvs-unreachable", then, None)
+    assert (status["first"]["code"], status["then"], status["otherwise"]) == ("kvs-unreachable", RESUME, None)
 
 
 @pytest.mark.parametrize(

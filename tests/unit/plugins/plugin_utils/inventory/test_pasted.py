@@ -29,15 +29,17 @@ def limit(name: str) -> list[str]:
 
 @pytest.mark.parametrize("name", NAMES)
 def test_the_command_that_status_names_has_hosts_and_what_is_on_record_as_they_are(name):
-    def pasted(**record: str) -> list[str]:
+    def pasted(state: str, **record: object) -> list[str]:
         store = fleets.invalidated(record=fleets.record(**record))
         settings = fleets.settings(playing=[name])
-        held = {**fleets.nodes("held timelock")[0], "name": name}
+        held = {**fleets.nodes(state)[0], "name": name}
         plan = plan_fleet([held], {"orders": store}, {"refusals": [], "namespaces": ["orders"]}, settings)
-        return arguments(command_as_called(fleet_status(plan)["services"]["orders"]["then"], {}))[2:]
+        status = fleet_status(plan)["services"]["orders"]
+        return arguments(command_as_called(status["then"] or status["again"], {}))[2:]
 
-    assert pasted(direction="reverse") == limit(name)
-    assert pasted(direction="rename", rename_to=name) == ["-e", f"timelock_rename_to={name}", *limit(name)]
+    assert pasted("held timelock", direction="reverse") == limit(name)
+    given_up = {"unfinished": False, "outcome": "put back", "direction": "rename", "rename_to": name}
+    assert pasted("timelock", **given_up) == ["-e", f"timelock_rename_to={name}", *limit(name)]
 
 
 @pytest.mark.parametrize("name", NAMES)

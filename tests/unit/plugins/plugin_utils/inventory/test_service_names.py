@@ -48,7 +48,8 @@ def refused(tmp_path):
         look = {"config": {"shared": {"mode": "leader", "leader_count": leaders}}}
         nodes = [{"name": host, "service": seen[host].get(NAME, ""), "look": look} for host in hosts]
         stores = {service: {"record": {"nodes": names}} for service, names in (moved or {}).items()}
-        disputes = disputed_nodes(named_nodes(nodes, places, seen, Templar(loader)), stores, "migrate")
+        read.named = named_nodes(nodes, places, seen, Templar(loader))
+        disputes = disputed_nodes(read.named, stores, "migrate")
         return {service: one.found for service, one in disputes.items() if not isinstance(one, str)}
 
     return read
@@ -151,3 +152,16 @@ def test_it_does_not_matter_in_which_files_the_two_groups_stand(refused, service
     found = refused(service, **more)
     assert set(found) == {"service3", "service4"}
     assert "said last" not in found["service3"], "each place is named"
+
+
+@pytest.mark.parametrize(("services", "own"), [
+    ({"orders": ORDERS, "users": USERS}, "orders"),
+    ({"my_orders": group(["o1"], "my-orders")}, "my_orders"),
+    ({"shop": ORDERS}, None),
+    ({"orders": group(["o1"], "orders"), "more": group(["o2"], "orders")}, None),
+    ({"orders": group({"o1": None, "u1": {NAME: "users"}}, "orders")}, None),
+    ({"orders": group(["orders", "o2"], "orders")}, None),
+])  # fmt: skip
+def test_the_name_of_a_service_stands_for_its_nodes_only_where_it_selects_just_those(refused, services, own):
+    refused(services)
+    assert refused.named[0]["group"] == own

@@ -132,7 +132,7 @@ def test_what_it_wrote_down_since_it_serves_is_no_contradiction_where_timelock_i
     planned = interrupted(fresh=fresh, store={"corroboration": [{"source": "punch table", "number": 2_000_050}]})
     now = fleet_status(planned)["services"]["orders"]
     assert (now["state"], now["codes"]) == (state, codes)
-    assert codes or (now["do"], planned["services"]["orders"]["todo"]) == ("migrate.yml", "migrate")
+    assert codes or (now["do"].split()[0], planned["services"]["orders"]["todo"]) == ("resume.yml", "migrate")
 
 
 def test_a_node_that_was_started_to_migrate_itself_and_has_not_is_stopped_again():

@@ -163,7 +163,7 @@ def test_a_repair_that_died_is_one_still(what):
     record = fleets.record(repair=what)
     service, planned = plan(fleets.invalidated(record=record), LISTED, "held")
     assert service["repair"] == what
-    assert fleet_status(planned)["services"]["orders"]["do"] == "repair.yml"
+    assert fleet_status(planned)["services"]["orders"]["do"] == "resume.yml --limit orders-1,orders-2,orders-3"
     assert plan(fleets.invalidated(record=record), LISTED, "held", repair=True)[0]["todo"] == "migrate"
 
 
@@ -226,7 +226,8 @@ def test_a_service_with_nothing_to_repair_is_left_alone_though_a_node_cannot_be_
 
 def test_a_repair_that_died_is_what_to_type_though_a_node_cannot_be_reached():
     status = fleet_status(without_sight_of_one(DIED, LISTED))["services"]["orders"]
-    assert (status["state"], status["do"], status["then"]) == ("unfinished", "see node-unreachable", "repair.yml")
+    assert (status["state"], status["do"]) == ("unfinished", "see node-unreachable")
+    assert status["then"] == "resume.yml --limit orders-1,orders-2,orders-3"
 
 
 @pytest.mark.parametrize(("way", "after"), [("reverse", fleets.store()), ("rename", fleets.invalidated())])

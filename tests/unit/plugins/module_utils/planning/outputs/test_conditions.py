@@ -15,7 +15,7 @@ from hypothesis import given, strategies as st
 
 NOON = 12 * 3600.0
 MIGRATED = fleets.record(unfinished=False, holder=None, outcome="migrated")
-START = "server_list.yml --limit orders-1,orders-2,orders-3"
+START = "resume.yml --limit orders-1,orders-2,orders-3"
 
 
 def status(second, age=5, store=None, third="timelock", process=(), timeout=300, **probe):

@@ -53,7 +53,7 @@ def test_every_key_of_the_document_is_explained(kind):
 def _values(key):
     """The words that the page names for a key of a service, or of its end."""
     (explanation,) = re.findall(rf"^\| `{key}` \| (.*) \|$", PAGE.read_text(encoding="utf-8"), re.MULTILINE)
-    return set(re.findall(r"`([^`]+)`", explanation)) - {"repair.yml", "rehearse.yml"}
+    return {word for word in re.findall(r"`([^`]+)`", explanation) if not word.endswith(".yml")}
 
 
 def test_every_word_for_what_is_to_be_done_and_for_how_it_ended_is_explained():

@@ -11,7 +11,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.verdict import verdict
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
-START = "server_list.yml --limit orders-1,orders-2"
+START = "resume.yml --limit orders-1,orders-2"
 
 
 def plan(mode, running=(False, False), spoil=lambda looks: None):

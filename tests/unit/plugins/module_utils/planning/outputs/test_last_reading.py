@@ -172,7 +172,7 @@ def test_the_last_screen_has_the_state_the_cause_and_the_commands_and_the_report
         "Nodes: orders-1, orders-2, orders-3: down.",
         "Cause (node-unhealthy): orders-2: OutOfMemoryError",
     ]
-    assert (screen[-3], screen[-1]) == (f"server_list.yml {LIMIT}", f"reverse.yml {LIMIT}")
+    assert (screen[-3], screen[-1]) == (f"resume.yml {LIMIT}", f"reverse.yml {LIMIT}")
     end = told["services"]["orders"]
     assert (end["command"], end["evidence"]) == (screen[-3], {"orders-2": "at Main.java:1"})
     assert "Main.java" not in " ".join(screen)

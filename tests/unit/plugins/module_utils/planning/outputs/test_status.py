@@ -203,8 +203,7 @@ def test_a_run_that_did_not_end_is_ended_for_its_service_alone_where_there_are_o
     stores = {"orders": fleets.store(record=fleets.record(nodes=["orders-1"]))}
     stores["users"] = fleets.store(identity={**fleets.IDENTITY, "database_oid": 7})
     told = fleet_status(plan_fleet(nodes, stores, LISTED, fleets.settings(playing=["orders-1", "users-2"])))
-    assert told["services"]["orders"]["do"] == "migrate.yml --limit orders-1"
-    assert now(fleets.store(record=fleets.record()), LISTED)[0]["do"] == "migrate.yml"
+    assert told["services"]["orders"]["do"] == "resume.yml --limit orders-1"
 
 
 def test_of_an_older_copy_that_is_active_under_nodes_on_timelock_that_is_what_to_look_up():

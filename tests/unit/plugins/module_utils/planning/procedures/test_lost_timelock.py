@@ -129,7 +129,7 @@ def test_it_is_wanted_where_something_in_the_store_is_above_its_backup():
 
 @pytest.mark.parametrize("timelock", [GONE, EMPTY], ids=["it does not answer", "a new one has nothing"])
 def test_where_timelock_is_lost_status_says_what_to_type(timelock):
-    told = "type: reverse.yml --limit orders-1,orders-2,orders-3 -e timelock_lost=true"
+    told = "type: abort.yml --limit orders-1,orders-2,orders-3"
     for direction in ("migrate", "reverse"):
         lost = plan(number=None, direction=direction, timelock=timelock)
         assert any(line.endswith(told) for line in fleet_status(lost[0])["lines"])

@@ -34,12 +34,12 @@ def test_a_migrated_service_does_not_keep_the_others_from_their_turns():
     assert (planned["refused"], planned["services"]["orders"]["todo"]) == (False, "nothing")
 
 
-def test_a_node_that_a_killed_rehearsal_has_left_held_comes_first_and_status_names_the_rehearsal():
+def test_a_node_that_a_killed_rehearsal_has_left_held_comes_first_and_status_names_resume():
     killed = {"modes": ("leader", "held", "leader"), "store": fleets.store(record=fleets.record(rehearsal="rolling"))}
     turns = plan(**killed, rehearsal="rolling")["services"]["orders"]["turns"]
     assert turns == [["orders-2"], ["orders-1"], ["orders-3"]]
     do = fleet_status(plan(**killed))["services"]["orders"]["do"]
-    assert do == "rehearse.yml --limit orders-1,orders-2,orders-3 -e timelock_rehearse_rolling=true"
+    assert do == "resume.yml --limit orders-1,orders-2,orders-3"
 
 
 @pytest.mark.parametrize(

@@ -155,7 +155,7 @@ def test_nothing_else_is_done_before_it_has_ended_and_status_says_what_to_type(d
     planned = plan(nodes(*MIGRATED), record=BEGUN, direction=direction)
     assert codes(planned) == ["rename-unfinished"]
     now = fleet_status(planned[0])["services"]["orders"]
-    assert now["do"] == "rename_namespace.yml -e timelock_rename_to=shop --limit orders-1,orders-2,orders-3"
+    assert now["do"] == "resume.yml --limit orders-1,orders-2,orders-3"
     assert (now["state"], now["alarming"]) == ("being renamed", False)
 
 
@@ -244,7 +244,7 @@ def test_a_timelock_that_was_lost_amid_a_rename_is_brought_above_all_and_the_ren
     brought = {"listed": BOTH, "fresh": {"orders": 9_000_001, "shop": 9_000_001}}
     assert codes(plan(made, known, record, **brought)) == []
     now = fleet_status(plan(made, known, record, direction="migrate", **brought)[0])["services"]["orders"]
-    assert now["do"].startswith("rename_namespace.yml -e timelock_rename_to=shop")
+    assert now["do"] == "resume.yml --limit orders-1,orders-2,orders-3"
 
 
 def test_a_way_back_without_a_loss_is_told_only_to_end_the_rename():

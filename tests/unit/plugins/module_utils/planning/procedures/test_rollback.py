@@ -80,7 +80,7 @@ def test_a_service_with_embedded_timestamps_has_nothing_to_take_back():
 def test_one_whose_migration_was_cut_short_before_that_is_told_how_its_nodes_come_up_again():
     (found,) = plan(nodes("held", "held"), {}, fleets.record(nodes=["orders-1", "orders-2"]))[1]["refusals"]
     assert found["code"] == "reverse-not-migrated"
-    assert "Run migrate.yml again" in found["do"] and "Giving up before the invalidation" in found["do"]
+    assert "Run migrate.yml again" in found["do"] and "No playbook can run" in found["do"]
     renaming = fleets.record(nodes=["orders-1", "orders-2"], direction="rename", rename_to="shop")
     refusals = plan(nodes("held", "held"), {}, renaming)[1]["refusals"]
     assert [one["code"] for one in refusals] == ["rename-unfinished", "reverse-not-migrated"]
@@ -244,7 +244,7 @@ def test_a_way_back_that_is_at_it_or_was_killed_does_not():
     for modes in (("leader", "held", "held"), ("leader",) * 3):
         fleet, _service = plan(nodes(*modes), GUARDED, BEGUN, direction="migrate")
         assert fleet_status(fleet)["alarming"] == []
-        assert fleet_status(fleet)["services"]["orders"]["do"] == "reverse.yml --limit orders-1,orders-2,orders-3"
+        assert fleet_status(fleet)["services"]["orders"]["do"] == "resume.yml --limit orders-1,orders-2,orders-3"
 
 
 @pytest.mark.parametrize("direction", ["reverse", "rename"])
@@ -267,16 +267,15 @@ def test_no_service_goes_forward_from_the_middle_of_the_way_back_and_status_says
     fleet, service = plan(nodes("leader", "leader", "leader"), store, BEGUN, direction="migrate")
     assert codes((fleet, service))[0] == "reverse-unfinished"
     status = fleet_status(fleet)["services"]["orders"]
-    assert (status["state"], status["do"]) == ("on the way back", "reverse.yml --limit orders-1,orders-2,orders-3")
+    assert (status["state"], status["do"]) == ("on the way back", "resume.yml --limit orders-1,orders-2,orders-3")
 
 
-def test_status_names_the_number_that_was_said_of_a_lost_timelock_unless_that_is_back():
+def test_resume_takes_the_number_that_was_said_of_a_lost_timelock_unless_that_is_back():
     store = {"orders": fleets.store(**MIGRATED, record={**BEGUN, "highest_issued": "9000000"})}
     lost = {"refusals": [Refusal("timelock-unreachable", "No quorum.")], "namespaces": []}
-    said = " -e timelock_lost=true -e timelock_highest_issued=9000000"
-    for timelock, options in ((lost, said), ({"refusals": [], "namespaces": ["orders"]}, "")):
-        status = fleet_status(plan_fleet(nodes("held", "held", "held"), store, timelock, fleets.settings()))
-        assert status["services"]["orders"]["do"] == f"reverse.yml --limit orders-1,orders-2,orders-3{options}"
+    for timelock, number in ((lost, "9000000"), ({"refusals": [], "namespaces": ["orders"]}, None)):
+        resumed = fleets.way_out(nodes("held", "held", "held"), store, timelock, way_out="resume")["services"]["orders"]
+        assert (resumed["todo"], resumed["highest_issued"]) == ("reverse", number)
 
 
 @pytest.mark.parametrize(("fresh", "refused"), [(8_000_000, ["reverse-timelock-lost"]), (9_000_001, [])])
@@ -303,7 +302,7 @@ def test_it_does_so_too_where_a_new_timelock_answers_in_place_of_the_lost_one(th
     fleet, _service = plan(made, MIGRATED, {**BEGUN, "highest_issued": "9000000"}, namespaces=(), direction="migrate")
     now = fleet_status(fleet)
     assert now["alarming"] == alarming
-    assert ("timelock_highest_issued=9000000" in now["services"]["orders"]["do"]) == (not alarming)
+    assert now["services"]["orders"]["do"].startswith("resume.yml") == (not alarming)
 
 
 def test_a_guarded_store_without_a_way_back_on_record_is_as_ambiguous_as_it_looks():

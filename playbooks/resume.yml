@@ -1,0 +1,72 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# Finishes what a run began, for each service by its own record, and starts the nodes of a migrated service that are
+# down. Begins nothing.
+- name: (Plan) Choose the way of each service
+  hosts: atlasdb_services
+  gather_facts: false
+  # These override ansible.cfg, so that no error abandons a service that is down, and no host runs ahead.
+  strategy: ansible.builtin.linear
+  any_errors_fatal: false
+  timeout: 0
+  debugger: never
+  tags: always
+  vars: &vars
+    ansible_pipelining: "{{ timelock_pipelining | default(true) }}"
+    timelock_direction: resume
+  tasks:
+    - name: Choose
+      ansible.builtin.import_role:
+        name: atlasdb.timelock.timelock
+        tasks_from: plan/choose.yml
+        rolespec_validate: false
+
+- name: Plan
+  ansible.builtin.import_playbook: plan.yml
+  vars:
+    timelock_direction: resume
+    timelock_applied_plan: "{{ timelock_plan_file | default('') }}"
+
+- name: Take the way of each service
+  hosts: "{{ (hostvars | default({})).get('localhost', {}).get('timelock_order', ['atlasdb_services']) }}"
+  serial: "{{ hostvars['localhost'].timelock_sizes | default([1]) if hostvars is defined else [1] }}"
+  gather_facts: false
+  strategy: ansible.builtin.linear
+  any_errors_fatal: false
+  timeout: 0
+  debugger: never
+  tags: always
+  vars: *vars
+  tasks:
+    - name: Take the service's way
+      ansible.builtin.include_role:
+        name: atlasdb.timelock.timelock
+        tasks_from: "{{ timelock_entry_point }}.yml"
+        rolespec_validate: false
+      # Ansible merges includes that differ only in tasks_from, and would give all services of a wave one of the files.
+      loop:
+        - >-
+          {{ 'no_plan' if hostvars['localhost'].timelock_plan is not defined
+             else 'side_by_side' if hostvars['localhost'].timelock_at_once > 1
+             else (hostvars['localhost'].timelock_ways[atlasdb_service_name]
+                   | atlasdb.timelock.handover_steps).files | first }}
+      loop_control: {loop_var: timelock_entry_point}
+      when: not ansible_check_mode
+
+- name: Verdict
+  hosts: atlasdb_services:localhost
+  gather_facts: false
+  strategy: ansible.builtin.linear
+  any_errors_fatal: false
+  timeout: 0
+  debugger: never
+  tags: always
+  vars: *vars
+  tasks:
+    - name: Give the verdict
+      ansible.builtin.import_role:
+        name: atlasdb.timelock.timelock
+        tasks_from: verdict.yml
+        rolespec_validate: false

@@ -1,0 +1,138 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What resume.yml and abort.yml ask of the planner for a service. Its record and what was read decide."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import NamedTuple
+
+from ..bound import ACTIVE
+from ..node.files.epoch import SERVER_LIST
+from ..timelock.servers import in_order
+from .checks.first_start import has_ended, has_served
+from .checks.manual_migration import needed_repair
+from .checks.timelock_checks import highest_known
+from .facts import HELD, MIGRATE, NEW_LIST, RENAME, REVERSE, Service
+
+RESUME, ABORT = "resume", "abort"
+
+
+class Choice(NamedTuple):
+    """The part of a Request that selects a procedure. Every other playbook makes the same one for all services."""
+
+    direction: str = MIGRATE
+    repair: bool = False
+    rehearsal: str | None = None
+    rename_to: str | None = None
+    highest_issued: str | None = None
+    puts_back: bool = False
+    starts_only: bool = False
+
+
+START_NODES = Choice(NEW_LIST, starts_only=True)
+
+
+def asking(service: Service, choice: Choice) -> Service:
+    """The ``service`` with the request for that ``choice``."""
+    return replace(service, request=replace(service.request, **choice._asdict()))
+
+
+def choose(way_out: str, service: Service, highest_issued: str | None = None) -> Choice | None:
+    """The choice of RESUME or ABORT; None if that has nothing to do, or the store was not read.
+
+    ``highest_issued`` is given if the operator says that TimeLock is lost, and is empty if no number is named.
+    """
+    if service.state is None:
+        return None
+    service = asking(service, Choice())
+    goes_back = way_out == ABORT or service.record.is_being_put_back
+    return (_to_abort if goes_back else _to_resume)(service, highest_issued)
+
+
+def _to_resume(service: Service, highest_issued: str | None) -> Choice | None:
+    record = service.record
+    if record.began == REVERSE:
+        return _rollback(service, highest_issued)
+    if record.began == RENAME:
+        return Choice(RENAME, rename_to=record.get("rename_to"))
+    if record.began == MIGRATE and record.get("rehearsal") and service.state == ACTIVE:
+        return Choice(rehearsal=record.get("rehearsal"))
+    if record.began == MIGRATE:
+        return Choice(repair=bool(needed_repair(service)))
+    # The inventory's list may be one that no run has begun to bring.
+    if _list_begun(service) == in_order(list(service.request.servers)):
+        return Choice(NEW_LIST)
+    return START_NODES if _is_migrated(service) and not all(node.serves for node in service.nodes) else None
+
+
+def _to_abort(service: Service, highest_issued: str | None) -> Choice | None:
+    """A rollback or a rename back that cannot be undone is finished, since only that brings the service up."""
+    record = service.record
+    if record.began == MIGRATE:
+        return Choice(puts_back=True) if service.state == ACTIVE else _rollback(service, highest_issued)
+    if record.began == REVERSE:
+        rollback = _rollback(service, highest_issued)
+        can_be_undone = rollback.highest_issued is None and _is_still_on_timelock(service)
+        return rollback._replace(puts_back=can_be_undone)
+    if record.began == RENAME:
+        if service.renamed and not record.get("renames_back"):
+            return Choice(RENAME, rename_to=record.get("renamed_from"))
+        return Choice(RENAME, rename_to=record.get("rename_to"), puts_back=not record.get("renames_back"))
+    if not _list_begun(service):
+        return None
+    # A node that has its new file has no kept one to be given back.
+    is_switched_and_down = any(node.mode != HELD and not node.serves for node in service.nodes)
+    return START_NODES if is_switched_and_down else Choice(NEW_LIST, puts_back=True)
+
+
+def _rollback(service: Service, highest_issued: str | None) -> Choice:
+    """It does without a TimeLock that is away if it began so, or if it is proved that no node was ever on it."""
+    is_away = service.timelock.refusals or service.namespace not in service.timelock.namespaces
+    if highest_issued is None and is_away:
+        if service.record.began == REVERSE and service.record.get("highest_issued"):
+            highest_issued = str(service.record.get("highest_issued"))
+        elif highest_known(service) is not None:
+            highest_issued = ""
+    return Choice(REVERSE, highest_issued=highest_issued)
+
+
+def _is_still_on_timelock(service: Service) -> bool:
+    """Whether a rollback has changed neither store nor file of a service that had been migrated to the end."""
+    bound = (service.record.get("numbers") or {}).get("bound")
+    undoes_a_migration = bound is not None and int(bound) == service.store.get("backup") and not has_ended(service)
+    return not (service.live or service.embedded or undoes_a_migration) and has_served(service)
+
+
+def _is_migrated(service: Service) -> bool:
+    """Whether the service is on TimeLock. A rolling restart may have left a node held."""
+    is_there = service.invalidated and bool(service.read) and not service.embedded and not needed_repair(service)
+    return service.done or is_there
+
+
+def _list_begun(service: Service) -> list[str] | None:
+    """The list of TimeLock's servers that a run began to bring, and has not ended with.
+
+    Before 0.4.0 the record did not name it. Then the nodes tell what the run that has left its lock was.
+    """
+    record = service.record
+    if not _is_migrated(service):
+        return None
+    if "new_list" in record.document:
+        return in_order(record.get("new_list") or []) or None
+    told = [node.probe["epoch"].get("playbook") for node in service.read if 0 < node.obeyed_epoch == record.epoch]
+    return in_order(list(service.request.servers)) if record.get("holder") and SERVER_LIST in told else None
+
+
+def note_on_choice(way_out: str, service: Service, choice: Choice | None) -> list[str]:
+    """What an operator may not expect of the ``choice``."""
+    if choice is None:
+        said = f"no run of it is unfinished, so there is nothing to {way_out}"
+        return [f"{said}. It is on TimeLock: reverse.yml rolls it back" if way_out == ABORT and service.done else said]
+    if choice.direction == NEW_LIST and choice != Choice(NEW_LIST) and _list_begun(service):
+        return ["nodes that have another list of servers keep it: server_list.yml brings the inventory's list to all"]
+    if way_out == ABORT and choice.direction == service.record.began == REVERSE and not choice.puts_back:
+        return ["its rollback cannot be undone, and is finished: migrate.yml takes it to TimeLock afterwards"]
+    return []

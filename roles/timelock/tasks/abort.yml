@@ -1,0 +1,39 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# The abort of a run that has not passed its point of no return: what that run does itself if its stop fails.
+- name: Begin, unless too many services have failed before
+  ansible.builtin.import_tasks: steps/gate.yml
+  vars: {timelock_way: put back}
+
+- name: (1/4) Prepare
+  ansible.builtin.include_tasks: steps/prepare.yml
+  vars: {timelock_step: prepare}
+  when: timelock_goes_on
+
+- name: (2/4) Hold, stop, prove offline
+  ansible.builtin.include_tasks: steps/stop.yml
+  vars: {timelock_step: quiet_stop}
+  when: timelock_goes_on
+
+- name: (3/4) Start the nodes as before
+  ansible.builtin.include_tasks: steps/go_back.yml
+  vars: {timelock_step: go_back}
+  when: timelock_goes_on
+
+- name: (4/4) Report
+  ansible.builtin.include_tasks: steps/back_report.yml
+  vars: {timelock_step: back_report}
+  run_once: "{{ timelock_is_for_one }}"
+  when: timelock_takes_part
+
+- name: After a failure, put the service back or leave it held
+  ansible.builtin.include_tasks: failure/decide.yml
+  vars: {timelock_step: put_back}
+  when: timelock_awaits_put_back
+
+- name: See that the first wave stays up
+  ansible.builtin.include_tasks: steps/first_wave.yml
+  run_once: "{{ timelock_is_alone and not timelock_opens_second_wave }}"
+  when: timelock_opens_second_wave

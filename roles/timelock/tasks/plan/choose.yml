@@ -1,0 +1,37 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# For resume.yml and abort.yml: reads the services as status.yml does, and lets each one's record choose its procedure.
+# The plan follows, since a node is looked at for one procedure. See module_utils/planning/ways_out.py.
+- name: Look at the node
+  ansible.builtin.import_tasks: look.yml
+  vars: {timelock_starts_nodes: false}
+
+- name: Read stores and TimeLock
+  ansible.builtin.include_tasks:
+    file: plan/services.yml
+    # The plan says why, if this fails.
+    apply: {ignore_errors: true}
+  vars:
+    timelock_plan_looks: []
+    timelock_plan_known_clients: []
+    timelock_plan_hosts: "{{ groups['atlasdb_services'] }}"
+    timelock_plan_playing: "{{ ansible_play_hosts_all }}"
+    timelock_plan_kept:
+    timelock_plan_asks: false
+  run_once: true
+
+- name: Keep the choices where every play finds them
+  ansible.builtin.set_fact:
+    timelock_chosen_ways: "{{ dict(timelock_read | zip(timelock_read.values() | map(attribute='choice'))) }}"
+  vars:
+    timelock_read: "{{ timelock_now.services | default({}) }}"
+  delegate_to: localhost
+  delegate_facts: true
+  run_once: true
+
+- name: Note that the run has no plan yet
+  ansible.builtin.set_fact:
+    timelock_now: {failed: true}
+  run_once: true

@@ -1,0 +1,15 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Report
+  block:
+    - name: Write down what was measured, and give the lock back
+      atlasdb.timelock.handover_step:
+        step: back_report
+      delegate_to: "{{ timelock_delegate }}"
+      become: false
+      register: timelock_released
+  rescue:
+    - name: Note what went wrong
+      ansible.builtin.import_tasks: failure/note.yml

@@ -1,0 +1,19 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Start the nodes as before
+  block:
+    - name: Refuse unless the held nodes are gone, and the service can be put back
+      atlasdb.timelock.handover_step:
+        step: go_back
+      delegate_to: "{{ timelock_delegate }}"
+      become: false
+      register: timelock_chosen
+      when: timelock_is_coordinator
+
+    - name: Let the old login in, and put the nodes back
+      ansible.builtin.import_tasks: steps/release_nodes.yml
+  rescue:
+    - name: Note what went wrong
+      ansible.builtin.import_tasks: failure/note.yml

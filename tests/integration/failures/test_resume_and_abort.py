@@ -1,0 +1,115 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""resume.yml and abort.yml take each service its own way, from wherever a run was killed."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import steps_of
+
+from lab.service import Service
+from support.drawn_faults import PROCEDURES
+from support.fleet import Fleet, Run, fleet, lab
+from support.kills import kill_at, moments_of
+
+__all__ = ["lab"]
+
+QUICK = {"timelock_quiet_seconds": 1, "timelock_session_wait": 2}
+
+
+def outcomes(services: Fleet, run: Run) -> list[str]:
+    said = [re.match(r"(\S+): ([\w ]+)", line).groups() for line in reversed(run.verdict) if ": " in line]
+    return [dict(said)[service.name] for service in services.services]
+
+
+def namespaces(service: Service) -> set[str]:
+    return {name for node in service.nodes for name in re.findall(r"\bnew-\w+", node.config_path.read_text())}
+
+
+@pytest.mark.parametrize(
+    ("playbook", "at_once", "would", "did"),
+    [
+        (
+            "abort.yml", 1,
+            ["would be put back", "would roll back", "would be put back", "left alone", "left alone"],
+            ["put back", "reversed", "put back", "left alone", "left alone"],
+        ),
+        pytest.param(
+            "resume.yml", 2,
+            ["would migrate", "would migrate", "would be renamed", "would be started", "left alone"],
+            ["migrated", "migrated", "renamed", "started", "left alone"],
+            marks=pytest.mark.long("kills"),
+        ),
+    ],
+)  # fmt: skip
+def test_one_run_takes_each_service_its_own_way_and_begins_nothing(lab, tmp_path, playbook, at_once, would, did):
+    with fleet(lab, tmp_path, 2, 1, 1, 1, 1, rate=2) as services:
+        held, invalidated, renaming, down, untouched = services.services
+        services.set(timelock_waves=[5], **QUICK)
+        services.migrate("--limit", f"{renaming.name},{down.name}")
+        kill_at(services, "migrate.yml", "end-stop", "--limit", held.name)
+        kill_at(services, "migrate.yml", "end-invalidate", "--limit", invalidated.name)
+        new = f"new-{renaming.name}"
+        rename = ("--limit", renaming.name, "-e", f"timelock_rename_to={new}")
+        kill_at(services, "rename_namespace.yml", "end-rename_read_back", *rename)
+        down.nodes[0].kill()
+        process = untouched.nodes[0].process()
+
+        checked = services.play(playbook, "--check")
+        assert checked.ok and checked.changed == {} and outcomes(services, checked) == would, checked.tail
+        run = services.play(playbook, "-e", f"timelock_side_by_side={at_once}")
+        assert run.ok and outcomes(services, run) == did, run.tail
+        report, page = services.report()
+        assert report["playbook"] == playbook and "left alone" in page
+        assert [report["services"][one.name]["end"]["outcome"] for one in services.services] == did
+        assert f"{untouched.name}: note: no run of it is unfinished" in run.output
+        assert untouched.nodes[0].process() == process
+
+        if playbook == "abort.yml":
+            assert re.search(rf"{down.name}: note: .*reverse.yml rolls it back", run.output)
+            (command,) = re.findall(r"type: (.*)", "\n".join(run.verdict))[:1]
+            assert "resume.yml" in command and command.endswith(f"--limit {down.name}")
+            started = services.type(command)
+            assert started.ok, started.tail
+        embedded = [held, invalidated, untouched] if playbook == "abort.yml" else [untouched]
+        Fleet(lab, tmp_path / "embedded", embedded).assert_as_before()
+        Fleet(lab, tmp_path / "moved", [one for one in services.services if one not in embedded]).assert_migrated()
+        assert namespaces(renaming) == (set() if playbook == "abort.yml" else {new})
+        again = services.play(playbook)
+        assert again.ok and again.changed == {} and set(outcomes(services, again)) == {"left alone"}, again.tail
+
+
+def printed(services: Fleet, playbook: str) -> str | None:
+    """The command of status.yml for ``playbook``. It names no abort where that would do what resume does."""
+    commands = re.findall(r"(?m)^\S+: .*, type: (.*)$", services.play("status.yml").output)
+    commands = [one for one in commands if re.search(rf"/(resume|abort).yml --limit {services.services[0].name}$", one)]
+    return next((one for one in commands if playbook in one), commands[0] if commands else None)
+
+
+@pytest.mark.long("kills")
+@pytest.mark.parametrize("playbook", ["resume.yml", "abort.yml"])
+@pytest.mark.parametrize("procedure", ["migrate", "reverse", "rename", "rehearse"])
+def test_the_printed_command_ends_a_run_that_was_killed_after_any_effect(lab, tmp_path, procedure, playbook):
+    """One service goes through all of it, and is taken to the procedure's beginning each time."""
+    begun, steps = PROCEDURES[procedure], steps_of(procedure)
+    with fleet(lab, tmp_path, 2, rate=2) as services:
+        (service,) = services.services
+        services.set(**QUICK)
+        # The first effect is the lock alone, which begins nothing, and the last one ends the run.
+        for number, moment in enumerate(moments_of(steps)[1:-1]):
+            if (service.nodes[0].mode() == "timelock") != begun.is_on_timelock:
+                run = services.play("migrate.yml" if begun.is_on_timelock else "reverse.yml")
+                assert run.ok, run.tail
+            before, new = namespaces(service), f"new-{service.name}_{number}"
+            kill_at(services, begun.playbook, moment, "-e", f"timelock_rename_to={new}")
+            command = printed(services, playbook)
+            assert command and (playbook in command or procedure == "reverse"), (moment, command)
+            run = services.type(command)
+            assert run.ok, f"{moment}{run.tail}"
+            goes_on = "resume.yml" in command and procedure != "rehearse"
+            stays = procedure == "rename" or not goes_on
+            (services.assert_migrated if begun.is_on_timelock == stays else services.assert_as_before)()
+            assert namespaces(service) == ({new} if procedure == "rename" and goes_on else before), moment
