@@ -171,8 +171,8 @@ def _as_way_out(service: Service, plan: dict, settings: dict) -> dict:
     """
     way_out, choice = settings["way_out"], choose(settings["way_out"], service, settings["highest_issued"])
     plan = {**plan, "choice": choice and choice._asdict()}
-    is_unknown = service.state is None or status_of(ServicePlan.of(plan))["alarming"]
-    if choice is None and is_unknown:
+    is_at_rest = service.state and not (service.run_is_at_it or status_of(ServicePlan.of(plan))["alarming"])
+    if choice is None and not is_at_rest:
         return {**plan, "todo": REFUSED, "refusals": plan["refusals"] or plan["drifted"], "diffs": {}}
     if choice is None and service.request.starts_only and plan["todo"] == NOTHING:
         return plan  # The nodes have come up meanwhile.

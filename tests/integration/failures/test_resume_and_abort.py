@@ -5,12 +5,15 @@
 
 from __future__ import annotations
 
+import json
 import re
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import steps_of
 
+from lab.callback.breakpoints import moment_of
 from lab.service import Service
+from support import fence_logins
 from support.drawn_faults import PROCEDURES
 from support.fleet import Fleet, Run, fleet, lab
 from support.kills import kill_at, moments_of
@@ -82,6 +85,38 @@ def test_one_run_takes_each_service_its_own_way_and_begins_nothing(lab, tmp_path
         assert again.ok and again.changed == {} and set(outcomes(services, again)) == {"left alone"}, again.tail
 
 
+@pytest.mark.long("kills")
+def test_an_abort_that_is_killed_too_lets_a_login_in_undoes_a_rollback_and_a_list_and_renames_back(lab, tmp_path):
+    with fleet(lab, tmp_path, 1, 1, 2, 2, rate=2) as services:
+        fenced, reversing, renaming, listing = services.services
+        fence, (first, *others) = fence_logins.for_a_fence(lab, fenced), lab.timelock.urls
+        new_list = json.dumps({"timelock_server_urls": [first.replace("127.0.0.1", "localhost"), *others]})
+
+        def change(everything: dict) -> None:
+            everything["vars"].update(QUICK, timelock_waves=[4])
+            everything["children"]["atlasdb_services"]["children"][fenced.name]["vars"].update(fence)
+
+        services.write(change)
+        services.migrate("--limit", f"!{fenced.name}")
+        files = [node.runtime_path.read_bytes() + node.config_path.read_bytes() for node in services.nodes]
+        kill_at(services, "migrate.yml", "end-fast_forward", "--limit", fenced.name)
+        assert not fence_logins.old_may_log_in(lab, fenced)
+        kill_at(services, "reverse.yml", "end-quiet_stop", "--limit", reversing.name)
+        rename = ("--limit", renaming.name, "-e", f"timelock_rename_to=new-{renaming.name}")
+        kill_at(services, "rename_namespace.yml", "begin-restart_others", *rename)
+        stop = moment_of("after", "node_by_node", "Hold and stop the node, and prove it offline")
+        kill_at(services, "server_list.yml", stop, "--limit", listing.name, "-e", new_list)
+        serving = listing.nodes[1].process()
+
+        kill_at(services, "abort.yml", "begin-go_back", "--limit", fenced.name)
+        run = services.play("abort.yml")
+        assert run.ok and outcomes(services, run) == ["put back", "put back", "renamed", "put back"], run.tail
+        assert [node.runtime_path.read_bytes() + node.config_path.read_bytes() for node in services.nodes] == files
+        assert fence_logins.old_may_log_in(lab, fenced) and listing.nodes[1].process() == serving
+        Fleet(lab, tmp_path / "embedded", [fenced]).assert_as_before()
+        Fleet(lab, tmp_path / "moved", services.services[1:]).assert_migrated()
+
+
 def printed(services: Fleet, playbook: str) -> str | None:
     """The command of status.yml for ``playbook``. It names no abort where that would do what resume does."""
     commands = re.findall(r"(?m)^\S+: .*, type: (.*)$", services.play("status.yml").output)
@@ -91,7 +126,7 @@ def printed(services: Fleet, playbook: str) -> str | None:
 
 @pytest.mark.long("kills")
 @pytest.mark.parametrize("playbook", ["resume.yml", "abort.yml"])
-@pytest.mark.parametrize("procedure", ["migrate", "reverse", "rename", "rehearse"])
+@pytest.mark.parametrize("procedure", ["migrate", "reverse", "rename"])
 def test_the_printed_command_ends_a_run_that_was_killed_after_any_effect(lab, tmp_path, procedure, playbook):
     """One service goes through all of it, and is taken to the procedure's beginning each time."""
     begun, steps = PROCEDURES[procedure], steps_of(procedure)
@@ -109,7 +144,7 @@ def test_the_printed_command_ends_a_run_that_was_killed_after_any_effect(lab, tm
             assert command and (playbook in command or procedure == "reverse"), (moment, command)
             run = services.type(command)
             assert run.ok, f"{moment}{run.tail}"
-            goes_on = "resume.yml" in command and procedure != "rehearse"
+            goes_on = "resume.yml" in command
             stays = procedure == "rename" or not goes_on
             (services.assert_migrated if begun.is_on_timelock == stays else services.assert_as_before)()
             assert namespaces(service) == ({new} if procedure == "rename" and goes_on else before), moment

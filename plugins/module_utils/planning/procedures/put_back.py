@@ -11,7 +11,7 @@ from dataclasses import replace
 from ...refusal import Refusal
 from ..checks import fence
 from ..checks.first_start import has_served
-from ..facts import HELD, MIGRATE, NEW_LIST, RENAME, REVERSE, Course, Service
+from ..facts import HELD, MIGRATE, NEW_LIST, RENAME, REVERSE, TIMELOCK, Course, Service
 from . import migrate, rename, rollback, server_list
 from .rehearsal import OF_TIMELOCK
 
@@ -35,7 +35,8 @@ def check_as_begun(service: Service, planned: Course) -> list[Refusal | str]:
 def check_can_go_back(service: Service, _course: Course) -> list[Refusal]:
     """A refusal where the store alone does not show that the nodes may start as they were."""
     direction, name = service.request.direction, service.name
-    if direction == MIGRATE and (service.record.client_may_migrate or service.on_timelock):
+    is_switched = any(node.own_mode == TIMELOCK for node in service.read)
+    if direction == MIGRATE and (service.record.client_may_migrate or is_switched):
         found = f"The store of {name} is active, but a node was given its file for TimeLock, and may have used it."
         return [Refusal("reverse-not-migrated", found, "Finish the migration. It can be rolled back then.")]
     if direction == RENAME and not has_served(service):

@@ -51,6 +51,7 @@ STATES = {
     "rehearsing": ((HELD, ACTIVE, {"rehearsal": "whole"}), "rehearse", "put back"),
     "rolling": ((("held", *EMBEDDED[1:]), ACTIVE, {"rehearsal": "rolling"}), "rehearse", "put back"),
     "a client may migrate": ((HELD, ACTIVE, {"own_migration": True}), "migrate", "refused"),
+    "the invalidation is lost": ((("held timelock", *HELD[1:]), ACTIVE, {}), "migrate", "refused"),
     "invalidated": ((HELD, INVALIDATED, {}), "migrate", "reverse"),
     "invalidated, and TimeLock is away": ((HELD, INVALIDATED, ALL_HELD, AWAY), "refused", "reverse"),
     "a node was on the TimeLock that is away": (
@@ -89,7 +90,7 @@ def test_the_record_names_the_namespace_whatever_is_given(record, way_out, names
     assert (planned["todo"], planned["namespace"]) == ("rename", namespace)
 
 
-@pytest.mark.parametrize("states", itertools.product(("held", "leader"), repeat=3))
+@pytest.mark.parametrize("states", list(itertools.product(("held", "leader"), repeat=3)))
 def test_an_abort_before_the_invalidation_stops_no_node_that_serves(states):
     planned = plan(states, ACTIVE, {}, way_out="abort")
     assert planned["todo"] == "put back" and planned["diffs"] == {}
@@ -114,11 +115,14 @@ def test_a_choice_does_not_hold_once_the_service_has_changed(now, chosen, todo):
 
 
 @pytest.mark.parametrize("way_out", ["resume", "abort"])
-def test_a_service_that_is_not_read_or_is_wrong_is_not_called_left_alone(way_out):
+def test_a_service_that_is_not_read_is_wrong_or_is_in_the_hands_of_a_run_is_not_called_left_alone(way_out):
     away = {"orders": {"refusal": Refusal("kvs-unreachable", "Refused.")}}
     planned = fleets.way_out(fleets.nodes(*SERVING), away, THERE, way_out=way_out)
     assert planned["refused"] and codes(planned["services"]["orders"]) == ["kvs-unreachable"]
     assert "store-reactivated" in codes(plan(SERVING, ACTIVE, ENDED, way_out=way_out))
+    just_locked = {**PUT_BACK, "holder": fleets.record()["holder"]}
+    planned = plan(EMBEDDED, ACTIVE, just_locked, way_out=way_out, holder_gone=lambda _holder: False)
+    assert codes(planned) == ["operator-locked"]
 
 
 def test_resume_brings_no_list_that_no_run_has_begun_to_bring():
