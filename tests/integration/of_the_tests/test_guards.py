@@ -82,7 +82,7 @@ GUARDS = {
         f"{WORKLOAD}::test_a_single_replica_gets_no_second_pod_beside_a_lost_one",
     ),
     "several_replicas_roll_back_only_to_a_leader_block": Guard(
-        "planning/checks/workloads.py", "node.replicas > 1",
+        "planning/checks/workloads.py", "goes_back and node.replicas > 1",
         f"{PLAN}/checks/test_workloads.py::test_several_replicas_roll_back_only_to_a_leader_block",
     ),
     "the_invalidation_compares_the_bound": Guard(
@@ -543,6 +543,16 @@ GUARDS = {
     ),
     "an_absent_node_is_accounted_for": Guard(
         "procedures/standing.py", "plan.only_back or node not in plan.accounted_for", STEPS,
+    ),
+    "a_way_out_holds_only_for_what_it_was_chosen_for": Guard(
+        "planning/fleet.py", 'plan["choice"] != settings["choices"].get(service.name)', f"{PLAN}/test_ways_out.py",
+    ),
+    "no_abort_puts_back_beside_a_node_that_may_be_on_timelock": Guard(
+        "planning/procedures/put_back.py", "service.record.client_may_migrate or is_switched",
+        f"{PLAN}/test_ways_out.py",
+    ),
+    "no_abort_puts_back_a_rollback_that_has_changed_a_file": Guard(
+        "planning/ways_out.py", "service.live or service.embedded or ", f"{PLAN}/test_ways_out.py", "",
     ),
     "the_sides_on_record_are_current": Guard("planning/facts.py", " and is_current", f"{PLAN}/test_sides.py", ""),
     "leave_to_start_is_on_record": Guard("procedures/migrate.py", ", **leave_for_goal(given, is_open=True)", STEPS, ""),
