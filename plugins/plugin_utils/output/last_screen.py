@@ -24,7 +24,8 @@ from ansible import constants
 from ansible.plugins.loader import callback_loader
 from ansible.utils.display import Display
 
-from ...module_utils.printable import printable
+from ...module_utils.planning.outputs.instructions import TO_GIVE_UP
+from ...module_utils.printable import limit_to, printable
 from ...module_utils.report.outage import DONE
 from ...module_utils.report.outcome import left_down
 from ...module_utils.run import journal
@@ -44,6 +45,7 @@ def _file_in_memory() -> int:
     return descriptor
 
 
+_IN_THE_MIDDLE = "The run has ended in the middle."
 _NOTE = mmap.mmap(-1, 1 << 16)
 _LINES = _file_in_memory()
 
@@ -104,20 +106,26 @@ def _show(lines: list[str]) -> None:
 
 
 def interruption_message(lines: list, playbook: str) -> list[str]:
-    """The final message for a run that has no verdict, by the ``lines`` of its journal."""
-    down, said = left_down(lines), []
+    """The final message for a run that has no verdict, by the ``lines`` of its journal.
+
+    Its commands ask the planner when they are typed, and so fit whatever the run has left.
+    """
+    down, said, limits = left_down(lines), [], []
     for name, own in journal.by_service(lines).items():
         if name in down:
             since, nodes = _time(down[name]["since"]), ", ".join(down[name]["nodes"])
             said.append(f"{name}: told to stop, and not seen to serve since {since}: {nodes}.")
         elif _is_unfinished(own):
             said.append(f"{name}: begun, and not finished. No node that this run has stopped is still down.")
+        else:
+            continue
+        limits += [line["plan"]["services"][name]["limit"] for line in own if "plan" in line][-1:] or [name]
     if not said:
         return ["The run has ended before its verdict.", *to_type("status.yml", "To see how the services are")]
-    # A run that has begun its own rollback goes on by another command.
-    if any(line.get("step") == "prepare_back" for line in lines):
-        playbook = "status.yml"
-    return ["The run has ended in the middle.", *said, *to_type(playbook, "To go on")]
+    resume, abort = (f"{name}.yml {limit_to(limits)}" for name in ("resume", "abort"))
+    if playbook == "abort.yml":
+        return [_IN_THE_MIDDLE, *said, *to_type(abort, "To go on")]
+    return [_IN_THE_MIDDLE, *said, *to_type(resume, "To go on"), *to_type(abort, TO_GIVE_UP)]
 
 
 def _is_unfinished(lines: list) -> bool:

@@ -60,7 +60,7 @@ def test_a_cancelled_job_with_a_full_disk_and_then_a_closed_terminal_each_say_wh
         assert "add -e token as before:" in closed.tail and "hunter2" not in closed.output
         assert services.report()[0]["services"][services.services[0].name]["end"]["outcome"] == "failed"
 
-        assert closed.commands[0].endswith("--forks 1")
+        assert closed.commands[0].endswith(f"resume.yml --limit {services.services[0].name} --forks 1")
         typed = services.type(closed.commands[0])
         assert typed.ok, typed.tail
         services.assert_migrated()

@@ -53,10 +53,11 @@ def test_a_wrong_server_is_named_and_a_corrected_list_comes_to_one_node_after_th
         run.wait_at("begin-read")
         os.kill(run.process.pid, signal.SIGINT)
         run.wait()
-        *_others, down, how, again = run.output.splitlines()
+        *_others, down, how, again, _otherwise, abort = run.output.splitlines()
         assert down.startswith(f"{service.name}: told to stop, and not seen to serve since 20"), run.tail
         assert all(node.name in down for node in services.nodes)
-        assert how.startswith("To go on, type") and again.startswith("ansible-playbook ") and "migrate" in again
+        assert how == "To go on, type:" and again.endswith(f"resume.yml --limit {service.name}")
+        assert abort == again.replace("resume.yml", "abort.yml")
         assert any(": down since 20" in line for line in services.play("status.yml").said())
         report, page = services.report()
         end = report["services"][service.name]["end"]

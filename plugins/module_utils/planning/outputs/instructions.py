@@ -15,6 +15,7 @@ from ..node_state import NodeState, group_by_text
 from ..ways_out import ABORT
 
 STATUS = "status.yml"
+TO_GIVE_UP = "To give up, and go back to where it was"
 
 _CAUSES = 2
 _CAUSE_LENGTH = 240
@@ -60,7 +61,7 @@ def _purpose_of(fallback: str) -> str:
             " lost' in the runbook). Nothing can check it, and one that is too low corrupts the data. Then"
         )
     if fallback.startswith(f"{ABORT}.yml"):
-        return "To give up, and go back to where it was"
+        return TO_GIVE_UP
     return "If the cause cannot be fixed, go back to the old configuration. For that"
 
 

@@ -31,10 +31,27 @@ STOPPED = [line(1, "o-1", "stop", "begun"), line(2, "o-2", "stop", "begun"), lin
     ],
 )
 def test_each_service_that_is_down_is_named_with_its_nodes_and_since_when(then, left):
-    said = interruption_message([*STOPPED, *then, line(3, "u-1", "record", "changed", "report", "users")], "repair.yml")
+    said = interruption_message(
+        [*STOPPED, *then, line(3, "u-1", "record", "changed", "report", "users")], "migrate.yml"
+    )
     since = "02" if left == "o-2" else "01"
     assert said[1] == f"orders: told to stop, and not seen to serve since 2026-12-21T01:02:{since}Z: {left}."
-    assert said[2:] == ["To go on, type:", "ansible-playbook atlasdb.timelock.repair"]
+
+
+@pytest.mark.parametrize(
+    ("playbook", "typed"), [("rename_namespace.yml", ["resume", "abort"]), ("abort.yml", ["abort"])]
+)
+def test_the_commands_are_for_the_services_that_the_run_has_left_unfinished(playbook, typed):
+    def locked(name, limit):
+        plan = {"services": {name: {"service": name, "limit": limit, "resuming": False}}}
+        return [
+            line(0, "n", "record", "changed", "prepare", name, holder={"run_id": "run"}),
+            {"time": "", "service": name, "step": "prepare", "came": "seen", "plan": plan},
+        ]
+
+    finished = [*locked("mail", "mail"), line(3, "n", "record", "changed", "report", "mail")]
+    said = interruption_message([*locked("orders", "orders"), *locked("users", "u-1,u-2"), *finished], playbook)
+    assert said[4::2] == [f"ansible-playbook atlasdb.timelock.{name} --limit orders,u-1,u-2" for name in typed]
 
 
 LOCKED = line(0, "o-1", "record", "changed", "prepare", holder={"run_id": "run"})
