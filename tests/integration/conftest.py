@@ -30,6 +30,7 @@ LONGEST_FIRST = (
     "test_via_on_hosts",
     "test_end_to_end_on_hosts",
     "test_kubernetes_story",
+    "test_kubernetes_draws",
     "test_left_by_the_release",
     "test_as_released",
     "test_migrate_killed",

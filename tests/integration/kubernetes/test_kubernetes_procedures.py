@@ -132,6 +132,14 @@ def _of_flux(_workload, _configuration, deployment):
     deployment["metadata"]["labels"] = {"kustomize.toolkit.fluxcd.io/name": "shop"}
 
 
+def _of_external_secrets(_workload, configuration, _deployment):
+    configuration["metadata"]["labels"] = {"reconcile.external-secrets.io/managed": "true"}
+
+
+def _of_config_sync(_workload, configuration, _deployment):
+    configuration["metadata"]["annotations"] = {"configmanagement.gke.io/managed": "enabled"}
+
+
 def _of_keda(workload, _configuration, _deployment):
     target = {"apiVersion": "apps/v1", "kind": DEPLOYMENT, "name": workload.name}
     spec = {"scaleTargetRef": target, "maxReplicas": 1}
@@ -166,6 +174,8 @@ MISTAKES = {
     "Argo CD": ("workload-managed", _of_argo_cd, {}),
     "Flux": ("workload-managed", _of_flux, {"atlasdb_kubernetes_paused": ["argocd", "keda"]}),
     "KEDA": ("workload-managed", _of_keda, {}),
+    "External Secrets": ("workload-managed", _of_external_secrets, {}),
+    "Config Sync": ("workload-managed", _of_config_sync, {}),
     "rollout": ("workload-rollout", None, {}),
     "immutable": ("config-not-writable", _immutable, {}),
     "init container": ("config-not-writable", _from_an_init_container, {}),

@@ -21,7 +21,7 @@ from lab.hosts import image
 from lab.kubernetes import programs
 from lab.kubernetes.cluster import ADMIN, Cluster, cluster_for_a_while, until
 from lab.kubernetes.lab import add_to, beside
-from lab.kubernetes.shape import Shape
+from lab.kubernetes.shape import Shape, WritesBack
 from lab.kubernetes.workload import Workload
 from lab.kubernetes.writer import Writer
 from lab.lab import Lab
@@ -32,7 +32,7 @@ OURS = "atlasdb.timelock"
 
 PATIENT = {
     "atlasdb_start_timeout": 600, "atlasdb_stop_timeout": 600, "timelock_max_proof_age": 1200,
-    "timelock_session_wait": 120, "timelock_quiet_seconds": 1,
+    "timelock_session_wait": 120, "timelock_quiet_seconds": 1, "atlasdb_kubernetes_watch_seconds": 0,
 }  # fmt: skip
 
 KUBECTL = """\
@@ -83,7 +83,10 @@ class Workloads(Fleet):
         self.network = cluster.inside
         """Gives the block in which its playbooks begin."""
 
-        self.own: dict[Workload, dict] = {workload: {} for workload in services}
+        self.own: dict[Workload, dict] = {
+            one: {"atlasdb_kubernetes_watch_seconds": 15} if isinstance(one.shape.writer, WritesBack) else {}
+            for one in services
+        }
         """More variables of each one's host, from the next writing of the inventory on."""
 
         self.writers: dict[Workload, Writer] = {}

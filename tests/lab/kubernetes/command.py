@@ -18,7 +18,7 @@ from lab.journal import JournalError
 from lab.kubernetes import programs
 from lab.kubernetes.cluster import ADMIN, OPERATOR, Cluster
 from lab.kubernetes.lab import beside, write_inventory
-from lab.kubernetes.shape import CONFIG_MAP, DEPLOYMENT, SECRET, STATEFUL_SET, Shape
+from lab.kubernetes.shape import CONFIG_MAP, DEPLOYMENT, ON_DELETE, PARALLEL, RECREATE, SECRET, STATEFUL_SET, Shape
 from lab.kubernetes.workload import Workload
 from lab.lab import Lab, NoLab, take_down
 from lab.layout import Layout
@@ -52,6 +52,8 @@ def _parser() -> argparse.ArgumentParser:
     add.add_argument("--sub-path", action="store_true", help="each file is mounted by itself")
     add.add_argument("--runtime-file", action="store_true", help="the runtime block is in a second file")
     add.add_argument("--password-variable", action="store_true", help="the password is ${DB_PASSWORD}")
+    add.add_argument("--strategy", choices=(RECREATE, ON_DELETE), default="", help="in place of RollingUpdate")
+    add.add_argument("--pod-policy", choices=(PARALLEL,), default="", help="in place of OrderedReady")
     run = commands.add_parser("run", help="a command in the cluster's network, with kubectl, helm and a login")
     run.set_defaults(run=_run)
     run.add_argument("--user", choices=(ADMIN, OPERATOR), default=ADMIN, help=f"{OPERATOR} has no rights at first")
@@ -75,7 +77,7 @@ def _add(options: argparse.Namespace) -> None:
         raise RuntimeError(f"There is a service {options.name} already.")
     shape = Shape(
         options.kind, options.replicas, options.source, options.sub_path, options.runtime_file,
-        options.password_variable,
+        options.password_variable, strategy=options.strategy, pod_policy=options.pod_policy,
     )  # fmt: skip
     cluster.make_namespace(options.namespace)
     with cluster.inside():

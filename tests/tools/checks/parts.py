@@ -24,7 +24,7 @@ PARTS = {
     "kills": Part("a run killed at each effect of each procedure", 30),
     "cassandra": Part("the procedures on Cassandra, its clusters and its other versions", 22),
     "hosts": Part("every service manager, faults of booted hosts, TimeLock's servers", 45),
-    "kubernetes": Part("workloads in a real cluster: their shapes, Helm, faults, kills and refusals", 20),
+    "kubernetes": Part("a real cluster: 40 drawn shapes, other writers, Helm, faults, kills and refusals", 50),
     "lab": Part("the lab itself: its nodes, stores, hosts and simulator", 5),
     "pairs": Part("each pair of the options that change the course of a run", 18, is_one_file=True),
 }
