@@ -11,7 +11,7 @@ import json
 import pytest
 
 from lab.kubernetes.cluster import as_list, until
-from lab.kubernetes.shape import CONFIG_MAP, DEPLOYMENT, STATEFUL_SET, Shape
+from lab.kubernetes.shape import CONFIG_MAP, DEPLOYMENT, PARALLEL, STATEFUL_SET, Shape
 from support.fence_logins import for_a_fence, old_may_log_in
 from support.fleet import ACTIVE, REVERSE_STEPS, STEPS, wait_for
 from support.kills import usual_effects
@@ -35,11 +35,11 @@ def _sessions(lab, workload) -> int:
         return session.execute("SELECT FROM pg_stat_activity WHERE usename = %s", [workload.name]).rowcount
 
 
-@pytest.mark.parametrize("kind", [DEPLOYMENT, STATEFUL_SET])
+@pytest.mark.parametrize("shape", [Shape(), Shape(STATEFUL_SET, pod_policy=PARALLEL)], ids=lambda shape: shape.kind)
 def test_what_undoes_the_hold_is_seen_before_the_invalidation_and_an_apply_does_not_undo_it(
-    cluster, lab, tmp_path, kind
+    cluster, lab, tmp_path, shape
 ):
-    with workloads(cluster, lab, tmp_path, Shape(kind)) as services:
+    with workloads(cluster, lab, tmp_path, shape) as services:
         (workload,) = services.workloads
 
         with services.paused("end-fast_forward") as run:
@@ -87,7 +87,7 @@ def test_a_forgotten_pod_with_a_copy_of_the_configuration_is_found_by_its_sessio
 def test_pods_of_a_lost_kubelet_and_those_deleted_by_force_do_not_count_as_stopped_but_a_fence_does(
     cluster, lab, tmp_path
 ):
-    with workloads(cluster, lab, tmp_path, Shape(STATEFUL_SET)) as services:
+    with workloads(cluster, lab, tmp_path, Shape(STATEFUL_SET, pod_policy=PARALLEL)) as services:
         (workload,) = services.workloads
         pods = _names(workload)
         services.set(atlasdb_stop_timeout=15, timelock_session_wait=5)

@@ -83,6 +83,10 @@ def test_a_migration_waits_for_pods_in_order_an_init_container_and_a_grace_perio
         services.set(timelock_waves=[3])
         (tmp_path / "kuberc").write_text(json.dumps(ASKS_BEFORE_IT_DELETES))
 
+        plan = services.succeed("plan.yml", "--limit", slow_to_end.name)
+
+        assert "Its pods may take 35 s to end" in " ".join(plan.said()), plan.tail
+
         run = services.play("migrate.yml", KUBERC=str(tmp_path / "kuberc"))
 
         assert run.ok, run.tail
@@ -102,7 +106,7 @@ def test_a_writer_that_undoes_the_hold_is_named_and_its_second_write_is_refused_
 
         run = services.play("migrate.yml")
 
-        (verdict,) = (line for line in run.verdict if line.startswith(f"{refused.name}: "))
+        verdict = " ".join(line for line in run.verdict if line.startswith(f"{refused.name}: "))
         assert set(run.codes) == {"hold-impossible"} and "stubborn" in verdict and "is up" in verdict, run.tail
         services.assert_serves(refused, "embedded")
         assert refused.processes() == processes and refused.configuration() == refused.files
@@ -114,9 +118,12 @@ def test_a_writer_that_undoes_the_hold_is_named_and_its_second_write_is_refused_
 def test_a_repair_lets_the_pods_go_of_a_workload_that_was_deleted_while_it_was_held(cluster, lab, tmp_path):
     with workloads(cluster, lab, tmp_path, Shape()) as services:
         (workload,) = services.workloads
-        run = services.begin("migrate.yml", breakpoints=("begin-stop",))
-        run.wait_at("begin-stop")
-        run.kill_with_all()
+        services.set(atlasdb_kubernetes_watch_seconds=600)
+        run = services.begin("migrate.yml")
+        try:
+            until(lambda: workload.configuration() != workload.files, lambda: f"the hold{run.tail}")
+        finally:
+            run.kill_with_all()
         workload.kubectl("delete", workload.unit)
         until(lambda: not workload.processes(), workload.described)
         assert [bool(pod["metadata"].get("finalizers")) for pod in workload.pods()] == [True, True]
