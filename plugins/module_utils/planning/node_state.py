@@ -54,7 +54,9 @@ class NodeState(NamedTuple):
     def of(cls, node: Node) -> NodeState:
         if not node.process.seen or node.serves_unseen:
             return cls()
-        marked, intact = node.mode == HELD, bool(node.probe.get("hold_intact"))
+        # The configuration of a node whose disk is full or read-only is not read, and its hold is seen all the same.
+        marked = node.mode == HELD if node.config else bool(node.probe.get("hold"))
+        intact = bool(node.probe.get("hold_intact"))
         cause = node.probe.get("cause") or {}
         ready, restarted_at = node.workload.get("ready"), node.probe.get("restarted_at")
         unwell = IN_PART if ready else NOT_SERVING

@@ -11,12 +11,23 @@ import os
 import re
 import subprocess
 import time
+from collections.abc import Iterator
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.names import is_hold
 
 from lab.service import Node
-from support.drawn_faults import PROCEDURES, Draw, Scene, connection_is_lost, controller_is_killed
+from support import mounts
+from support.drawn_faults import (
+    OF_THE_CONNECTION,
+    OF_THE_DISK,
+    PLACES,
+    PROCEDURES,
+    Draw,
+    Scene,
+    controller_is_killed,
+    disk_is_full,
+)
 from support.fleet import PATIENCE_SECONDS, Fleet, Run, fleet, lab, wait_for
 
 __all__ = ["lab"]
@@ -29,8 +40,9 @@ DRAWS = [
     pytest.param(draw, id=str(draw), marks=() if draw.seed < FIRST + IN_CI else pytest.mark.long("draws"))
     for draw in map(Draw.of, range(FIRST, FIRST + IN_ALL))
 ]
+LASTING_DRAWS = [pytest.param(draw, id=str(draw)) for draw in map(Draw.lasting, range(FIRST, FIRST + 100))]
 
-UNREAD = "could not be read"
+UNREAD, NOT_SERVING = "could not be read", "running, but not serving"
 
 
 def truth(node: Node) -> str:
@@ -41,7 +53,7 @@ def truth(node: Node) -> str:
     if not runs:
         return "down"
     if node.health() is not None:
-        return "running, but not serving"
+        return NOT_SERVING
     return "serving on TimeLock" if node.mode() == "timelock" else "serving"
 
 
@@ -63,13 +75,18 @@ def said_of_nodes(services: Fleet, run: Run) -> dict[str, str]:
     """What a run, or status.yml, says of each node. One that names no node says that all serve."""
     (service,) = services.services
     found = re.findall(rf"(?m)^(?:  Nodes|{service.name}): ({service.name}-\d.*: .*)\.$", run.output)
-    listed = [line for line in found if re.search(r": (serving|down|running|could not)", line)]
+    listed = [line for line in found if re.search(r": (serving|down|running|starting|could not)", line)]
     if not listed:
         assert run.ok or f"{service.name} is up." in "\n".join(run.last_screen), run.tail
         unread = re.findall(rf"(?m)^{service.name}: node-unreachable: (\S+) ", run.output)
         return {node.name: UNREAD if node.name in unread else "serving*" for node in service.nodes}
     groups = (group.split(": ") for group in listed[-1].split("; "))
-    return {node: words for nodes, words in groups for node in nodes.split(", ")}
+    # The lab does not know whether a process that does not serve is still starting.
+    return {
+        node: NOT_SERVING if words.startswith("starting") else words
+        for nodes, words in groups
+        for node in nodes.split(", ")
+    }
 
 
 def assert_true(services: Fleet, run: Run, may_be_unread: str | None = None) -> None:
@@ -86,52 +103,108 @@ def printed(run: Run) -> list[str]:
     return commands[:1] if commands and commands[0].startswith("ansible-playbook") else commands
 
 
-def all_serve(services: Fleet, seconds: float) -> bool:
+def all_serve(nodes: list[Node], seconds: float) -> bool:
     with contextlib.suppress(TimeoutError):
-        return bool(wait_for(lambda: all(node.health() is None for node in services.nodes), "nodes", seconds))
+        return bool(wait_for(lambda: all(node.health() is None for node in nodes), "nodes", seconds))
     return False
+
+
+@contextlib.contextmanager
+def service_for(lab, folder, draw: Draw) -> Iterator[Fleet]:
+    """A service under load that is ready for the drawn procedure."""
+    with fleet(lab, folder, draw.nodes, rate=3) as services, contextlib.ExitStack() as disk:
+        if draw.fault is disk_is_full:
+            disk.callback(mounts.disk_of_its_own(services.nodes[draw.node].config_path.parent))
+        if PROCEDURES[draw.procedure].is_on_timelock:
+            services.migrate()
+        draw.write_inventory(services)
+        yield services
+
+
+@contextlib.contextmanager
+def struck(services: Fleet, draw: Draw, few_forks: bool) -> Iterator[Run]:
+    """The drawn run, which has met its fault. The fault lasts until the end of the block."""
+    options = ("-e", f"timelock_rename_to=new-{services.services[0].name}") if draw.procedure == "rename" else ()
+    forks = {"ANSIBLE_FORKS": "2"} if few_forks else {}
+    run = services.begin(PROCEDURES[draw.procedure].playbook, *options, breakpoints=(draw.moment,), **forks)
+    with contextlib.ExitStack() as fault:
+        fault.callback(run.kill)
+        run.wait_at(draw.moment)
+        fault.callback(draw.fault(Scene(services, services.nodes[draw.node], run)))
+        run.go_on(draw.moment)
+        yield run
+
+
+def status_after(services: Fleet, run: Run, lost: str | None) -> Run:
+    """status.yml, which must be true, and name the command that the ``run`` has named."""
+    status = services.begin("status.yml")
+    assert_true(services, status, lost)
+    # status.yml cannot know of a run that the store has never heard of.
+    assert not (printed(run) and printed(status)) or printed(run) == printed(status), run.tail + status.tail
+    return status
+
+
+def assert_two_commands_bring_all_up(services: Fleet, run: Run) -> None:
+    for _command in range(2):
+        commands = printed(run)
+        if not commands:
+            break
+        if not commands[0].startswith("ansible-playbook"):
+            for command in commands:
+                subprocess.run(command, shell=True, check=True, stdin=subprocess.DEVNULL)
+            break
+        # Nodes that had lost their store or TimeLock find it again.
+        all_serve(services.nodes, 3 if NOT_SERVING in map(truth, services.nodes) else 0)
+        run = services.type(commands[0])
+        assert not run.reasons, run.tail
+    else:
+        assert run.ok and not printed(run), run.tail
+    assert all_serve(services.nodes, PATIENCE_SECONDS), run.tail
+    services.await_more_timestamps(3)
+    services.assert_clean()
 
 
 @pytest.mark.parametrize("draw", DRAWS)
 def test_a_run_ends_with_the_truth_and_two_printed_commands_bring_every_node_up(lab, tmp_path, draw):
-    procedure = PROCEDURES[draw.procedure]
-    with fleet(lab, tmp_path, draw.nodes, rate=3) as services:
-        node, name = services.nodes[draw.node], services.services[0].name
-        if procedure.is_on_timelock:
-            services.migrate()
-        draw.write_inventory(services)
-        options = ("-e", f"timelock_rename_to=new-{name}") if draw.procedure == "rename" else ()
-        forks = {} if draw.seed < FIRST + WITH_ENOUGH_FORKS else {"ANSIBLE_FORKS": "2"}
-        run = services.begin(procedure.playbook, *options, breakpoints=(draw.moment,), **forks)
-        with contextlib.ExitStack() as fault:
-            fault.callback(run.kill)
-            run.wait_at(draw.moment)
-            fault.callback(draw.fault(Scene(services, node, run)))
-            run.go_on(draw.moment)
-            lost = node.name if draw.fault is connection_is_lost else None
-            if draw.fault is not controller_is_killed:
-                assert_true(services, run, lost)
-            if not run.ok:
-                status = services.begin("status.yml")
-                assert_true(services, status, lost)
-                # status.yml cannot know of a run that the store has never heard of.
-                assert not (printed(run) and printed(status)) or printed(run) == printed(status), run.tail + status.tail
-                run = status if draw.fault is controller_is_killed else run
+    with service_for(lab, tmp_path, draw) as services:
+        lost = services.nodes[draw.node].name if draw.fault in OF_THE_CONNECTION else None
+        with struck(services, draw, few_forks=draw.seed >= FIRST + WITH_ENOUGH_FORKS) as run:
+            if draw.fault is controller_is_killed:
+                last = status_after(services, run, lost)
+            else:
+                assert_true(services, last := run, lost)
+                if not run.ok:
+                    status_after(services, run, lost)
+        assert_two_commands_bring_all_up(services, last)
 
-        for _command in range(2):
-            commands = printed(run)
-            if not commands:
-                break
-            if not commands[0].startswith("ansible-playbook"):
-                for command in commands:
-                    subprocess.run(command, shell=True, check=True, stdin=subprocess.DEVNULL)
-                break
-            # Nodes that had lost their store or TimeLock find it again.
-            all_serve(services, 3 if "running, but not serving" in map(truth, services.nodes) else 0)
-            run = services.type(commands[0])
-            assert not run.reasons, run.tail
-        else:
-            assert run.ok and not printed(run), run.tail
-        assert all_serve(services, PATIENCE_SECONDS), run.tail
-        services.await_more_timestamps(3)
-        services.assert_clean()
+
+@pytest.mark.long("draws")
+@pytest.mark.parametrize("draw", LASTING_DRAWS)
+def test_a_lasting_fault_of_one_node_costs_that_node_and_the_printed_command_starts_it(
+    lab, tmp_path, draw, record_property
+):
+    if draw.fault in OF_THE_DISK and not mounts.MAY_MOUNT:
+        pytest.skip("this user may not mount")
+    with service_for(lab, tmp_path, draw) as services:
+        node = services.nodes[draw.node]
+        others = [other for other in services.nodes if other is not node]
+        lost = node.name if draw.fault in OF_THE_CONNECTION else None
+        with struck(services, draw, few_forks=draw.seed % 4 == 3) as run:
+            assert_true(services, run, lost)
+            if not run.ok and draw.seed % 5 == 0:
+                status_after(services, run, lost)
+            two_serve = all_serve(others, 30)
+            serving = sum(truth(one).startswith("serving") for one in services.nodes)
+            has_arrived = run.ok or any(re.search(r"Its store is \w+", line) for line in run.last_screen)
+            where = "where the run was to take them" if has_arrived else "as before the run"
+            record_property("outcome", f"{serving} of 3 serve, {where}, exit status {run.process.returncode}")
+            # Only a node that may live on the other side keeps the others down, and none of these faults makes one.
+            assert two_serve, run.tail
+            assert serving == 3 or not run.ok, run.tail
+            before = [other.process() for other in others]
+        # What follows the fault costs as much again, so it is tried once at each place.
+        if draw.seed >= FIRST + len(PLACES):
+            services.assert_clean()
+            return
+        assert_two_commands_bring_all_up(services, run)
+        assert not has_arrived or [other.process() for other in others] == before, "another node was restarted"

@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import contextlib
 import random
+import subprocess
+import sys
 import threading
 from collections.abc import Callable
 from typing import NamedTuple
@@ -15,8 +17,8 @@ from typing import NamedTuple
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import table as steps
 
 from lab.service import Node
-from support import failed_starts
-from support.fleet import Fleet, Run
+from support import failed_starts, mounts
+from support.fleet import Fleet, Run, seconds_by
 from support.window_faults import behind_ssh
 
 
@@ -132,6 +134,81 @@ FAULTS = (
 )  # fmt: skip
 
 
+def host_dies(scene: Scene) -> Undo:
+    node_dies(scene)
+    return connection_is_lost(scene)
+
+
+def node_dies_for_good(scene: Scene) -> Undo:
+    undo = node_does_not_start(scene)
+    node_dies(scene)
+    return undo
+
+
+def start_hangs(scene: Scene) -> Undo:
+    has_hung = scene.folder / "has-hung"
+    failed_starts.hang(scene.node, has_hung, text="")
+    be_patient = _flagged(scene, "hangs")
+
+    def undo() -> None:
+        failed_starts.mend(scene.node)
+        be_patient()
+        if has_hung.exists():
+            node_dies(scene)
+
+    return undo
+
+
+_STRANGER = """
+import socket, sys, time
+while True:
+    try:
+        listener = socket.create_server(("127.0.0.1", int(sys.argv[1])))
+        break
+    except OSError:
+        time.sleep(0.05)
+while True:
+    listener.accept()[0].close()
+"""
+
+
+def port_is_taken(scene: Scene) -> Undo:
+    """By another program, as soon as it is free."""
+    stranger = subprocess.Popen([sys.executable, "-c", _STRANGER, str(scene.node.port)], cwd="/")
+
+    def undo() -> None:
+        has_lived = stranger.poll() is None
+        stranger.kill()
+        stranger.wait()
+        assert has_lived, "the run has ended a process that is not the service's"
+
+    return undo
+
+
+def disk_is_full(scene: Scene) -> Undo:
+    return mounts.filled(scene.node.config_path.parent)
+
+
+def disk_is_read_only(scene: Scene) -> Undo:
+    return mounts.mounted(scene.node.config_path.parent, "ro")
+
+
+OF_THE_CONNECTION = (connection_is_lost, host_dies)
+OF_THE_DISK = (disk_is_full, disk_is_read_only)
+OF_A_SERVING_NODE = (node_dies_for_good, *OF_THE_CONNECTION)
+LASTING = (node_does_not_start, start_hangs, port_is_taken, *OF_THE_DISK, *OF_A_SERVING_NODE)
+"""The faults of one node that last until somebody fixes them."""
+
+
+def moments_of(procedure: str) -> list[str]:
+    taken = steps.steps_of(procedure)
+    return [*(f"begin-{step}" for step in taken), f"end-{taken[-1]}"]
+
+
+PLACES = [(procedure, moment) for procedure in PROCEDURES for moment in moments_of(procedure)]
+random.Random(0).shuffle(PLACES)
+
+
 class Draw(NamedTuple):
     seed: int
     procedure: str
@@ -145,10 +222,18 @@ class Draw(NamedTuple):
     def of(cls, seed: int) -> Draw:
         chance = random.Random(seed)
         (procedure,) = chance.choices(list(PROCEDURES), _WEIGHTS)
-        taken = steps.steps_of(procedure)
-        moment = chance.choice([*(f"begin-{step}" for step in taken), f"end-{taken[-1]}"])
+        moment = chance.choice(moments_of(procedure))
         nodes = 3 if procedure == "rolling" else chance.choice((1, 3, 3))
         return cls(seed, procedure, FAULTS[seed % len(FAULTS)], moment, nodes, chance.randrange(nodes))
+
+    @classmethod
+    def lasting(cls, seed: int) -> Draw:
+        """A fault that lasts, of one node in three. Consecutive seeds go through every step of every procedure."""
+        chance, (procedure, moment) = random.Random(seed), PLACES[seed % len(PLACES)]
+        # After the last start, a fault of the start or of the disk would meet nothing.
+        faults = OF_A_SERVING_NODE if moment.endswith(("report", "reverse_start_others")) else LASTING
+        # The first node has most to do: it coordinates, and starts first.
+        return cls(seed, procedure, chance.choice(faults), moment, 3, chance.choice((0, 0, 1, 2)))
 
     def __str__(self) -> str:
         parts = self.seed, self.procedure, self.fault.__name__, self.moment, f"node{self.node + 1}of{self.nodes}"
@@ -166,7 +251,9 @@ class Draw(NamedTuple):
             # The same three servers, one of them by another name: whichever leads is on the list.
             first, *others = services.lab.timelock.urls
             common["timelock_server_urls"] = [first.replace("127.0.0.1", "localhost"), *others]
-        own = behind_ssh(folder / "lost") if self.fault is connection_is_lost else {}
+        own = behind_ssh(folder / "lost") if self.fault in OF_THE_CONNECTION else {}
+        if self.fault is start_hangs:
+            own["atlasdb_start_timeout"] = seconds_by(folder / "hangs", 120, 5)
         for hook in ("before_stop", "after_start") if self.fault.__name__.startswith("hook") else ():
             (folder / f"{hook}.yml").write_text(
                 f"- ansible.builtin.fail:\n  when: \"'{folder}/{hook}.fails' is file\"\n"

@@ -81,6 +81,7 @@ def started(seconds_ago):
         ("timelock down", probe(health={"ok": True}), "could not be read"),
         ("timelock", dict.clear, "could not be read"),
         ("held", probe(), "down, and kept from starting"),
+        ("held", lambda look: look.pop("config"), "down, and kept from starting"),
         ("held", lambda look: look["probe"]["process"].update(running=True), "running, and kept from starting again"),
         ("held", probe(hold_intact=False), "configuration rewritten by somebody else, and down"),
     ],
