@@ -41,7 +41,10 @@ def hold(workload: Workload, run: Run, planned: Mapping[str, str]) -> None:
     notes, progress = workload.notes, workload.stop
     if notes.hold:
         _notice_undoing(workload, notes.hold)
-    seen = {pod.uid: pod.name for pod in workload.live_pods}
+    # A pod that has come and been deleted since the last reading takes no finalizer, and may leave unseen. If the hold
+    # has lasted, it has read that.
+    has_lasted = progress.has_text or (notes.stopped and is_hold(workload.content(workload.install)))
+    seen = {pod.uid: pod.name for pod in workload.live_pods if not (has_lasted and pod.is_deleted)}
     held = notes.hold or _new_hold(workload, run, planned)
     vanished = {} if notes.hold else _vanished(workload, planned)
     workload.add_finalizers()
@@ -131,7 +134,8 @@ def stop(workload: Workload, run: Run, planned: Mapping[str, str], insists: bool
             again = progress.undoings[-1:] or [f"{writer_of(workload.found, 'replicas')} has scaled {workload.name} up"]
             raise Refusal("hold-impossible", f"{again[0]} again and again.", _PAUSE_IT)
         workload.read_later()
-    workload.note(awaited=workload.unproved, given_up=sorted(workload.unproved), stopped=workload.is_hold_intact)
+    awaited = {**workload.unproved, **{pod.uid: pod.name for pod in workload.live_pods}}
+    workload.note(awaited=awaited, given_up=sorted(awaited), stopped=workload.is_hold_intact)
     require_ended(workload)
     workload.let_pods_go()
     if not insists:

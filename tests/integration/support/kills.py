@@ -145,6 +145,9 @@ LOOKS = (
 ON_THE_CONTROLLER = ("handover_report", "service_play")
 """One that writes a run's own files, beside its journal, and one that has tasks of the roles done."""
 
+WITHOUT_A_RUN = ("release_pods",)
+"""One that tidies up after a dead run, before any plan or step."""
+
 
 def says_that_it_changes_nothing(module: str) -> bool:
     """Whether the documentation of a module of the collection says so."""
@@ -172,7 +175,7 @@ def unlisted_effects() -> list[str]:
 
 def _is_known(module: str, task: dict) -> bool:
     if module.startswith(COLLECTION):
-        return module.removeprefix(COLLECTION) in (*EFFECTS, *LOOKS, *ON_THE_CONTROLLER, STEP)
+        return module.removeprefix(COLLECTION) in (*EFFECTS, *LOOKS, *ON_THE_CONTROLLER, *WITHOUT_A_RUN, STEP)
     harmless = module.removeprefix("ansible.builtin.") in HARMLESS
     return harmless or task.get("delegate_to") == "localhost" or task.get("changed_when") is False
 

@@ -193,6 +193,22 @@ def test_a_gated_pod_has_not_ended_since_its_gate_may_be_lifted(cluster):
     assert run.stop().get("code") == "proof-missing"
 
 
+@pytest.mark.parametrize(("is_undone", "code"), [(False, None), (True, "proof-missing")])
+def test_a_pod_that_comes_and_goes_between_readings_is_awaited_only_if_it_may_have_the_old_file(
+    cluster, is_undone, code
+):
+    run = Run(1, stop_timeout=30)
+    run.stage(), run.stop()
+    if is_undone:
+        cluster.write_file(OLD)
+    pod = cluster._add("Pod", "orders-9", spec={**SPEC, "nodeName": "machine"})
+    pod["metadata"].update(labels={"pod-template-hash": "1"}, deletionTimestamp="now")
+    pod["metadata"].update(ownerReferences=[{"kind": "ReplicaSet", "name": "orders-1"}])
+    cluster.lost = {name_of(pod)}
+    cluster.later(3, lambda: cluster.objects.pop(name_of(pod)))
+    assert run.stop().get("code") == code and cluster.now >= 3
+
+
 def test_the_pods_of_a_deleted_workload_are_let_go_and_one_that_was_lost_stays_on_record(cluster):
     cluster.lost = {"pod/orders-1"}
     Run(1).stop()
