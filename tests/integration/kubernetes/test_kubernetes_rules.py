@@ -110,6 +110,7 @@ def test_a_writer_that_undoes_the_hold_is_named_and_its_second_write_is_refused_
         assert set(run.codes) == {"hold-impossible"} and "stubborn" in verdict and "is up" in verdict, run.tail
         services.assert_serves(refused, "embedded")
         assert refused.processes() == processes and refused.configuration() == refused.files
+        assert "outage" not in verdict, run.tail
         assert "only-once" in run.output, run.tail
         services.assert_serves(migrated, "timelock")
         services.assert_clean()
