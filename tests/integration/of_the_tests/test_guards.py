@@ -270,6 +270,14 @@ GUARDS = {
         "planning/sessions/visibility.py", "[_not_shown(service, hidden)] if hidden else []",
         f"{PLAN}/test_fleet_plan.py", "[]",
     ),
+    "pods_on_cassandra_need_a_fence_if_nobody_sees_them": Guard(
+        "planning/sessions/visibility.py", "node.workload and asks_for_fence(service.store)",
+        f"{PLAN}/checks/test_workloads.py::test_on_cassandra_a_workload_needs_its_hosts_or_a_fence", "node.workload",
+    ),
+    "the_hosts_of_cassandra_must_show_each_pod": Guard(
+        "planning/sessions/visibility.py", 'shows_each_pod(node, service.store["sessions"])',
+        f"{PLAN}/checks/test_workloads.py::test_the_hosts_of_cassandra_must_show_each_pod_and_nobody_else", "True",
+    ),
     "a_node_must_get_through_to_timelock": Guard(
         "planning/checks/reach_checks.py", "if finding.weight == FAILS:", f"{PLAN}/checks/test_reach_checks.py",
         "if False:",
