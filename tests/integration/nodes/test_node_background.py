@@ -12,10 +12,10 @@ import signal
 
 import pytest
 
-from nodes.test_node_modules import MANAGERS, NEWER, done, make, refused
+from nodes.test_node_modules import MANAGERS, NEWER, done, make, refused, soon_gone
 from support.node_parts.host import wait_for
 
-__all__ = ["make"]
+__all__ = ["make", "soon_gone"]
 
 PATIENCE_SECONDS = 120
 
@@ -74,6 +74,7 @@ def test_a_node_that_was_told_twice_is_started_once_and_a_second_run_changes_not
     assert not again["changed"] and again["proof"]["pids"] == up["proof"]["pids"]
 
 
+@pytest.mark.usefixtures("soon_gone")
 def test_a_start_that_fails_in_the_background_is_refused_with_its_cause_and_not_tried_again(make):
     host = make().up()
     host.stage()
