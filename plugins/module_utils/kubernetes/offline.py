@@ -26,8 +26,6 @@ _LONGEST_WATCH = 6
 _WATCH_POLL_SECONDS = 1.0
 _ROUNDS = 4
 """A stop that is undone again and again ends after so many times the wait for one pod."""
-_SUCCESSOR_SECONDS = 10
-"""For so long a Deployment is expected to replace a pod that has ended."""
 _PAUSE_IT = "Pause whatever writes under that name, for the time of the run."
 FENCE_IT = (
     "Bring its machine back, so that it can tell. Or put up a fence (atlasdb_kvs_new_login), which shuts the pod out of"
@@ -199,11 +197,7 @@ def _has_lone_pod_ended(workload: Workload, patience: float) -> bool:
         progress.deadline = time.monotonic() + patience
     pods = [pod for pod in workload.live_pods if pod.uid in progress.expiring]
     workload.expire([pod for pod in pods if not pod.is_deleted])
-    if not pods:
-        progress.deadline = min(progress.deadline, time.monotonic() + _SUCCESSOR_SECONDS)
-    # A successor that the scale deletes before it has a finalizer would leave the API without a word of its end.
-    is_replaced = not progress.expiring or any(not pod.is_deleted for pod in workload.live_pods)
-    return (not pods and is_replaced) or time.monotonic() > progress.deadline
+    return not pods or time.monotonic() > progress.deadline
 
 
 def require_ended(workload: Workload) -> None:

@@ -73,14 +73,12 @@ class Cluster:
 
     ``lost`` are the pods whose kubelet is silent, and ``broken`` those whose container crashes. An embedded pod is
     ready while ``quorum`` run. ``answers`` are functions that follow each write to the ConfigMap, after their seconds.
-    A Deployment makes no pod before the time ``makes_from``.
     """
 
     def __init__(self, replicas=2, kind="Deployment", **more):
         self.objects, self.lost, self.writes, self.before_write = {}, set(), 0, lambda: None
         self.broken, self.quorum, self.start_seconds, self.end_seconds, self.answers = set(), 1, 0, 0, []
         self.now, self.most_embedded, self._due, self._numbers = 0.0, 0, [], itertools.count(1)
-        self.makes_from = 0.0
         self._add("ConfigMap", "orders", data=dict(OLD))
         ways = {"strategy": ROLLING} if kind == "Deployment" else {"podManagementPolicy": "OrderedReady"}
         self.deployed = {"replicas": replicas, "selector": {}, "template": {"spec": SPEC}, **ways, **more}
@@ -168,7 +166,7 @@ class Cluster:
             *(old if recreates or sum(map(_is_ready, new)) >= spec["replicas"] else ()),
         ]:
             _delete(pod)
-        for _missing in range(0 if (old and recreates) or self.now < self.makes_from else spec["replicas"] - len(new)):
+        for _missing in range(0 if old and recreates else spec["replicas"] - len(new)):
             self._make(next(self._numbers), {"kind": "ReplicaSet", "name": "orders-1"})
 
     def _count_up(self, spec, pods):

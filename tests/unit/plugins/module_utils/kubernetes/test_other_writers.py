@@ -55,18 +55,6 @@ def test_no_answer_to_a_rehearsal_makes_two_embedded_pods_and_one_serves_in_the_
         assert run_of(2).info()["health"]["ok"] and cluster.files == OLD
 
 
-@pytest.mark.parametrize(("late", "kept"), [(4, 2), (1000, 1)])
-def test_a_lone_pods_successor_gets_a_finalizer_before_the_scale_to_0_unless_none_comes(monkeypatch, late, kept):
-    cluster, finalizers = Cluster(replicas=1).stand_in(monkeypatch), {}
-    cluster.makes_from = late
-    cluster.before_write = lambda: finalizers.update(
-        {cluster.workload["spec"]["replicas"]: sum("finalizers" in pod["metadata"] for pod in cluster.pods)}
-    )
-    run = Run(1, stop_timeout=60)
-    assert not run.stage().get("failed") and not run.stop().get("failed")
-    assert finalizers[1] == kept and cluster.now < 30
-
-
 def test_the_strategy_is_given_back_on_timelock_and_stays_recreate_after_a_rollback(monkeypatch):
     cluster = Cluster(replicas=1).stand_in(monkeypatch)
     assert run_of(1).info()["workload"]["can_surge"]
