@@ -88,7 +88,8 @@ def locked(beside: Beside, module: AnsibleModule, result: dict) -> Iterator[bool
     parameters, pid = module.params, os.getpid()
     work = " ".join(str(parameters.get(name)) for name in ("epoch", "state", "start"))
     detach = None if parameters.get("wait", True) else partial(_detach, module)
-    call = Call(parameters["run_id"], parameters["lock_timeout"], parameters.get("call_id"), work, detach)
+    run_id, epoch = parameters["run_id"], parameters["epoch"]
+    call = Call(run_id, parameters["lock_timeout"], parameters.get("call_id"), work, detach, epoch)
     try:
         with node_lock(beside, call, result) as is_done:
             yield is_done

@@ -17,6 +17,7 @@ from .commands.command import Command, Outcome
 from .failed_start.cause import NO_CAUSE, Cause, shorten
 from .files import disk, hold, switching
 from .files.epoch import Run
+from .files.lock import is_wanted
 from .files.names import is_hold
 from .files.rewriting import SAME, UNDONE, Rewritten, Watch
 from .managers.interface import OUT_OF_MEMORY
@@ -217,7 +218,10 @@ class Starting:
     ``rewritten`` has the files that the start has written anew, and ``started`` whether the start command was run.
     """
 
-    def __init__(self, node: Node, endpoints: list[str], log_path: str = "", restarts: Restarts | None = None):
+    def __init__(
+        self, node: Node, endpoints: list[str], log_path: str = "", restarts: Restarts | None = None, epoch: int = 0
+    ):
+        self._epoch = epoch
         self.rewritten: list[Rewritten] = []
         self.started = False
         self._restarts = restarts or Restarts(node)
@@ -286,7 +290,8 @@ class Starting:
         """Wait until the service serves. Return the proof, and the time.monotonic from before the look behind it.
 
         Raises Refusal node-unhealthy, or node-not-on-timelock if only the connection to TimeLock is missing. Raises
-        config-rewritten if the start has undone the configuration, whether the service serves or not.
+        config-rewritten if the start has undone the configuration, whether the service serves or not. Raises
+        operator-lock-lost if a later run wants the node: the process may be waiting for a quorum that nobody starts.
         """
         began = last_alive = last_intact = time.monotonic()
         deadline = began + self._node.service.start_timeout
@@ -325,6 +330,9 @@ class Starting:
                     self._conclude(command, missing, look, outcome)
                     self._keep_sight(look)
                     return proof, looked_at
+            if look.running and not has_strays and is_wanted(self._node.install, self._epoch):
+                self._conclude(command, None, look, outcome)
+                raise Refusal("operator-lock-lost", f"A later run wants {self._node.service.name}, which is starting.")
             _pause(began)
             # A look reads every process of the host, and so slows the service's start. A health check is cheap.
             while answer and not answer["ok"] and time.monotonic() < looked_at + _LOOK_SECONDS:

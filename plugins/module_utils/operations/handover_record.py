@@ -12,7 +12,7 @@ from ..arguments import KVS
 from ..identity import later_identity
 from ..proofs import Guard
 from ..refusal import Refusal
-from ..run.holder import holder_gone, holder_lives
+from ..run.holder import holder_gone, holder_lives, refuse_suspended
 from ..run.operation import Caller, Result, operation
 from ..stores.interface import Record, Store
 from ..stores.lock import describe, must_take, next_epoch, noted, released_by, require_guard
@@ -87,6 +87,8 @@ def _free(store: Store, before: Record | None, dead: str, check_mode: bool) -> d
     if holder.get("run_id") != dead:
         do = "Check the name of the run. If that is another service's lock, leave the service out with --limit."
         raise Refusal("operator-locked", f"The lock is held by {who}, not by run {dead}.", do)
+    if suspended := refuse_suspended(holder, f"The lock is held by {who}."):
+        raise suspended
     if holder_lives(holder):
         do = "Wait for that run to end. If it hangs, end its processes first."
         raise Refusal("operator-locked", f"The lock is held by {who}, and that run is still alive.", do)

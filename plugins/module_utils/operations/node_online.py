@@ -75,7 +75,7 @@ def _change(node: Node, run: Run, parameters: dict, restarts: Restarts, effects:
 
 def _start(node: Node, parameters: dict, began: float, result: dict, restarts: Restarts) -> None:
     endpoints = parameters["timelock_endpoints"] if parameters["state"] == "timelock" else []
-    starting = Starting(node, endpoints, parameters["log_path"] or "", restarts)
+    starting = Starting(node, endpoints, parameters["log_path"] or "", restarts, parameters["epoch"])
     is_down = starting.is_needed()
     if is_down or result["switched"]:
         starting.mark_logs()

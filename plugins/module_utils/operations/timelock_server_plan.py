@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..run.holder import holder_gone
+from ..run.holder import holder_gone, refuse_suspended
 from ..run.operation import Caller, Result, operation
 from ..server.lock import WHAT
 from ..server.plan import plan
@@ -51,7 +51,8 @@ def timelock_server_plan(caller: Caller, **params: Any) -> Result:
         # The lock is checked first: a cluster's state is no mistake while another run works on it.
         holder = (node.get("lock") or {}).get("holder")
         if holder and holder["run_id"] != params["take_over"] and not holder_gone(holder):
-            raise OperatorLocked(f"{WHAT} is held by {describe(holder)}.", holder)
+            found = f"{WHAT} is held by {describe(holder)}."
+            raise refuse_suspended(holder, found) or OperatorLocked(found, holder)
     package = {"distribution": params["distribution"], "checksum": params["checksum"]}
     installation = {"folders": params["folders"], "names": params["names"]}
     made = plan(params["nodes"], params["group"], params["cluster"], params["accept_old"], package, installation)

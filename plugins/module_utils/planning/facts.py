@@ -327,6 +327,7 @@ class Request:
     take_over: str | None
     holder_gone: Callable[[dict], bool]
     is_young: Callable[[dict], bool]
+    refuse_suspended: Callable[[dict, str], Refusal | None]
     known_clients: tuple
     other_clients: Mapping
     unidentified: tuple

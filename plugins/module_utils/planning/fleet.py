@@ -62,8 +62,8 @@ def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dic
     belong to the service), ``named`` (see disputed_nodes) and ``look`` (the result of client_config_info, or None).
     ``stores`` has what was read of each service's store, and its ``known_clients``; ``timelock`` the same of TimeLock.
     ``settings``: ``playing`` (hosts of the play), ``servers``, ``take_over``, ``holder_gone``, ``is_young`` (a lock),
-    ``known_clients`` (addresses and networks), ``kept`` (the plan that is to be applied, or None),
-    ``skip_refused``,
+    ``refuse_suspended``, ``known_clients`` (addresses and networks), ``kept`` (the plan that is to be applied, or
+    None), ``skip_refused``,
     ``server_version`` (TimeLock's, or None), ``repair`` (whether what was done by hand is to be repaired),
     ``direction`` (MIGRATE, REVERSE, RENAME or NEW_LIST), ``rename_to`` (the new namespace, for RENAME),
     ``rehearsal`` (WHOLE or ROLLING, if a migration is only rehearsed),
@@ -207,6 +207,7 @@ def _request(node: dict, settings: dict, choice: Choice, reasons: dict, others: 
         take_over=settings["take_over"],
         holder_gone=settings["holder_gone"],
         is_young=settings["is_young"],
+        refuse_suspended=settings["refuse_suspended"],
         server_version=settings["server_version"],
         **others,
     )

@@ -35,15 +35,20 @@ YOUNG_SECONDS = 3600.0
 _SINCE = "%Y-%m-%dT%H:%M:%SZ"
 
 
-def _start_of(pid: int) -> str | None:
-    """The start time of process ``pid`` in clock ticks since the boot, or None where it does not run."""
+def _stat_of(pid: int) -> list[str]:
+    """The fields of process ``pid`` in /proc, from its state on; none where there is no such process."""
     try:
         with open(f"/proc/{pid}/stat", encoding="utf-8", errors="replace") as source:
-            fields = source.read().rpartition(")")[2].split()
-        # An orphan that has ended stays a zombie until process 1 waits for it, which in a container may be never.
-        return None if (fields[0], fields[17]) == ("Z", "1") else fields[19]
-    except (OSError, IndexError):
-        return None
+            return source.read().rpartition(")")[2].split()
+    except OSError:
+        return []
+
+
+def _start_of(pid: int) -> str | None:
+    """The start time of process ``pid`` in clock ticks since the boot, or None where it does not run."""
+    fields = _stat_of(pid)
+    # An orphan that has ended stays a zombie until process 1 waits for it, which in a container may be never.
+    return None if len(fields) < 20 or (fields[0], fields[17]) == ("Z", "1") else fields[19]
 
 
 def _pid_namespace() -> str | None:
@@ -92,13 +97,26 @@ def is_young(holder: dict) -> bool:
     return time.time() - since < YOUNG_SECONDS
 
 
-def holder_lives(holder: dict) -> bool:
-    """Whether the process of ``holder`` runs here, or a process of its run keeps its life sign. False in any doubt."""
+def _runs_here(holder: dict) -> bool:
     here = holder_of("", os.getpid())
     is_here = all(here[place] and holder.get(place) == here[place] for place in ("boot_id", "pid_namespace"))
-    if is_here and holder.get("start") and _start_of(int(holder["pid"])) == holder["start"]:
-        return True
-    return is_kept(holder.get("life_sign"))
+    return is_here and bool(holder.get("start")) and _start_of(int(holder["pid"])) == holder["start"]
+
+
+def holder_lives(holder: dict) -> bool:
+    """Whether the process of ``holder`` runs here, or a process of its run keeps its life sign. False in any doubt."""
+    return _runs_here(holder) or is_kept(holder.get("life_sign"))
+
+
+def refuse_suspended(holder: dict, found: str) -> Refusal | None:
+    """The refusal that has ``found`` the lock held, if its ``holder`` is a suspended process of this machine."""
+    if not _runs_here(holder) or _stat_of(int(holder["pid"]))[:1] != ["T"]:
+        return None
+    return Refusal(
+        "operator-locked",
+        f"{found} That run is suspended, as by Ctrl-Z, and does not end by itself.",
+        f"Wake it: type fg in its terminal, or kill -CONT {holder['pid']} as {holder.get('user')}. It then goes on.",
+    )
 
 
 def holder_gone(holder: dict) -> bool:

@@ -88,6 +88,21 @@ def test_a_start_that_fails_in_the_background_is_refused_with_its_cause_and_not_
     assert done(host.online("timelock"))["started"]
 
 
+def test_a_wait_for_a_node_that_does_not_come_to_serve_gives_way_to_a_later_run_and_to_no_other(make):
+    host = make().up()
+    host.stage()
+    host.offline()
+    in_vain = {"service": {"ports": [1], "start_timeout": 2 * PATIENCE_SECONDS}}
+    done(host.online("timelock", wait=False, **in_vain))
+    assert wait_for(host.is_serving, PATIENCE_SECONDS)
+    pid = host.pid()
+    refused(host.offline(lock_timeout=2), "operator-locked")
+
+    down = done(host.offline(lock_timeout=PATIENCE_SECONDS, **NEWER))
+
+    assert [one["pid"] for one in down["seen"]["pids"]] == [pid] and not host.is_serving()
+
+
 def test_the_call_that_waits_does_the_rest_of_what_was_killed_in_the_background(make):
     host = make().up()
     gate = told_to_stop(host)

@@ -39,6 +39,8 @@ class Call(NamedTuple):
     """A call that leaves its work to the background shares this name with the call that waits for it."""
     detach: Callable[[], None] | None = None
     """Ends the call, and returns in a process of the background."""
+    epoch: int = 0
+    """That of the run. While the call waits, ``is_wanted`` tells the calls of earlier runs."""
 
 
 @contextlib.contextmanager
@@ -132,8 +134,34 @@ def _acquire(beside: Beside, call: Call) -> int:
                     "Wait until that process has ended, then run the playbook again. If it hangs, find out why"
                     " before you end it.",
                 ) from None
-        os.close(descriptor)
+        if call.epoch:
+            _try_bytes(descriptor, fcntl.LOCK_SH, call.epoch, 1)
         time.sleep(_POLL_SECONDS)
+        os.close(descriptor)
+
+
+def is_wanted(beside: Beside, epoch: int) -> bool:
+    """Whether a call of a run after ``epoch`` waits for the node's lock.
+
+    A call that waits locks the byte at its epoch, which needs no room on the disk, and ends with the call.
+    """
+    try:
+        descriptor = os.open(beside.lock, os.O_RDWR | os.O_NOFOLLOW | os.O_CLOEXEC)
+    except OSError:
+        return False
+    # On NFS the node's lock itself covers every byte, also the first one.
+    wanted = _try_bytes(descriptor, fcntl.LOCK_EX, 0, 1) and not _try_bytes(descriptor, fcntl.LOCK_EX, epoch + 1, 0)
+    os.close(descriptor)
+    return wanted
+
+
+def _try_bytes(descriptor: int, kind: int, start: int, length: int) -> bool:
+    """Lock these bytes until the file is closed, and return whether that worked. The length 0 has no end."""
+    try:
+        fcntl.lockf(descriptor, kind | fcntl.LOCK_NB, length, start)
+    except (OSError, OverflowError):
+        return False
+    return True
 
 
 def _is_still_there(descriptor: int, path: str) -> bool:

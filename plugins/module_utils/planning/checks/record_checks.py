@@ -68,7 +68,7 @@ def check_not_locked(service: Service, _course: Course) -> list:
         f"The service {service.name} is held by run {holder['run_id']} of {holder['user']} on {holder['host']} since"
         f" {holder['since']}."
     )
-    return [Refusal("operator-locked", found)]
+    return [service.request.refuse_suspended(holder, found) or Refusal("operator-locked", found)]
 
 
 def check_same_store(service: Service, course: Course) -> list:

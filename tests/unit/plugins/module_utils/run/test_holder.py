@@ -9,6 +9,7 @@ from __future__ import annotations
 import fcntl
 import multiprocessing
 import os
+import signal
 import subprocess
 import sys
 import time
@@ -21,6 +22,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.run.holder import
     holder_of,
     holder_of_worker,
     is_young,
+    refuse_suspended,
 )
 
 FORK = multiprocessing.get_context("fork")
@@ -54,6 +56,18 @@ def test_a_run_in_another_container_lives_while_its_life_sign_is_locked(ended, t
         holder = {**ended, "pid_namespace": "other", "life_sign": sign}
         assert holder_lives(holder)
     assert not holder_lives(holder)
+
+
+def test_a_suspended_run_is_called_so_with_the_way_to_wake_it(ended):
+    with subprocess.Popen([sys.executable, "-c", "import sys; sys.stdin.read()"], stdin=subprocess.PIPE) as process:
+        holder = holder_of("one", process.pid)
+        assert refuse_suspended(holder, "Held.") is None
+        process.send_signal(signal.SIGSTOP)
+        os.waitpid(process.pid, os.WUNTRACED)
+        refusal, elsewhere = (refuse_suspended(one, "Held.") for one in (holder, {**holder, "boot_id": "other"}))
+        process.send_signal(signal.SIGCONT)
+    assert refusal.found.startswith("Held. That run is suspended") and f"kill -CONT {process.pid} " in refusal.do
+    assert elsewhere is None and refuse_suspended(ended, "Held.") is None
 
 
 def test_a_process_that_has_ended_is_gone(ended):
