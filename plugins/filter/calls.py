@@ -22,7 +22,7 @@ _MISTAKES = {
     "no plan": Refusal(
         "plan-stale",
         "This run has made no plan, as with --start-at-task. Nothing was done.",
-        "Run the whole playbook, without that option. It resumes an unfinished run by itself.",
+        "Leave that option out. A whole run goes on with an unfinished one by itself.",
     ),
     "no awx.awx": Refusal(
         "controller-requirements",
@@ -66,7 +66,7 @@ def _require_plan_file(path: str) -> None:
     """A lookup would read the whole of a file that is too large, and fail on a missing one without advice."""
     expanded = os.path.expanduser(path)
     if not os.path.isfile(expanded):
-        do = "Run plan.yml with the same timelock_plan_file, and read the plan, before migrate.yml."
+        do = "Make a plan with the same timelock_plan_file first, and read it."
         raise Refusal("plan-stale", f"There is no file {path}.", do)
     require_readable(expanded)
 

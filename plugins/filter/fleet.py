@@ -287,7 +287,11 @@ def released_locks(results: list, nodes: list) -> dict:
     """What became of the lock of each service of the ``nodes``, from the ``results`` of a loop over their stores."""
     said = {result["item"]["service"]: result["msg"] for result in results}
     unread = sorted({node["service"] for node in nodes} - {*said})
-    lost = Refusal("node-unreachable", "No node has said where the store is.", "Run status.yml, which says why.")
+    lost = Refusal(
+        "node-unreachable",
+        "No node has said where the store is.",
+        "Make the service's nodes reachable. The status says what keeps Ansible from them.",
+    )
     lines = [f"{service}: {msg}" for service, msg in {**said, **dict.fromkeys(unread, lost)}.items()]
     return {"lines": lines, "all_are_free": not unread and all("epoch" in result for result in results)}
 

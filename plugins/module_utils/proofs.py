@@ -25,7 +25,7 @@ REASONS = ("accept_unproven", "accept_identity")
 _ANSWERS = ("true", "yes", "on", "y", "t", "1", "false", "no", "off", "n", "f", "0", "none", "null")
 """Words that YAML and Ansible read as a boolean or null. Passed as text by -e, even "no" would waive proofs."""
 
-TAKE_AGAIN = "Run the playbook again, which takes the proof anew."
+TAKE_AGAIN = "Nothing is to be fixed: the next run takes the proof anew."
 """The advice where timelock_accept_unproven would not help."""
 
 
@@ -135,7 +135,7 @@ def _check_age(proof: dict, max_age: float) -> None:
         raise Refusal("proof-missing", found, TAKE_AGAIN)
     if seconds > max_age:
         found = f"{_name(proof)} is {seconds:.0f} s old; at most {max_age:.0f} s are accepted."
-        do = "Run the playbook again. If it happens again, move fewer services at once or raise timelock_max_proof_age."
+        do = "If that happens in the next run too, move fewer services at once or raise timelock_max_proof_age."
         raise Refusal("proof-missing", found, do)
 
 

@@ -62,7 +62,7 @@ CODES = {
     "inventory-changed": Code(
         "any",
         "If a node is gone for good, see 'A node is gone for good' in the runbook. Otherwise give the group the"
-        " members that it had when that run began. Then run its playbook again: status.yml names it.",
+        " members that it had when that run began.",
     ),
     "inventory-namespace-shared": Code(
         "plan",
@@ -74,10 +74,8 @@ CODES = {
         "If the path is wrong, correct atlasdb_config_path or atlasdb_runtime_config_path. If it is right, see that"
         " it is a file that Ansible's user may read.",
     ),
-    "config-invalid": Code(
-        "plan", "Correct that in the service's configuration file on the node, then run the playbook again."
-    ),
-    "config-nodes-disagree": Code("plan", "Make the nodes' configuration files agree, then plan again."),
+    "config-invalid": Code("plan", "Correct that in the service's configuration file on the node."),
+    "config-nodes-disagree": Code("plan", "Make the nodes' configuration files agree."),
     "config-namespace-illegal": Code(
         "plan", "Choose another namespace: at most 100 letters, digits, _ and -, and no name that TimeLock reserves."
     ),
@@ -88,8 +86,8 @@ CODES = {
     ),
     "config-changed": Code(
         "window",
-        "Find who changed the file, and stop that. If status.yml shows the node as held (kept from starting), see"
-        " 'Nodes stay held' in the runbook. Then run the playbook again.",
+        "Find who changed the file, and stop that. If the status shows the node as held (kept from starting), see"
+        " 'Nodes stay held' in the runbook.",
     ),
     "config-not-writable": Code(
         "plan",
@@ -100,7 +98,7 @@ CODES = {
     ),
     "hold-impossible": Code(
         "plan",
-        "If status.yml shows the node as held (kept from starting), see 'Nodes stay held' in the runbook first."
+        "If the status shows the node as held (kept from starting), see 'Nodes stay held' in the runbook first."
         " Make the configuration a plain file that nothing else writes, or name the real file in"
         " atlasdb_config_path.",
     ),
@@ -155,7 +153,7 @@ CODES = {
     "kvs-record-at-risk": Code("plan", "Give the keyspace of the records as many copies as the service's own has."),
     "kvs-standby-away": Code(
         "plan",
-        "Bring the standby back, and run the playbook again. If it is gone for good, put another one in its place in "
+        "Bring the standby back. If it is gone for good, put another one in its place in "
         "synchronous_standby_names. Without one there, a failover may lose what the run writes.",
     ),
     "kvs-published": Code("plan", "Run the statements that are named, on each subscriber and then on the publisher."),
@@ -164,9 +162,7 @@ CODES = {
         "If the database was restored or failed over, see 'The store is another one' in the runbook. Otherwise name"
         " the primary that the service itself uses, with hosts and port in atlasdb_kvs_overrides.",
     ),
-    "kvs-lock-held": Code(
-        "window", "If that database session is not needed, end it; otherwise wait for it. Then run the playbook again."
-    ),
+    "kvs-lock-held": Code("window", "If that database session is not needed, end it; otherwise wait for it."),
     "store-reactivated": Code(
         "plan",
         "Start no node with an old configuration. Find out who reactivated the store, and see 'Somebody restored a "
@@ -193,7 +189,9 @@ CODES = {
         "the runbook.",
     ),
     "bound-manual-backup": Code(
-        "plan", "Start nothing. Run repair.yml, which brings the backup to where AtlasDB looks for it."
+        "plan",
+        "Start nothing. The backup must be where AtlasDB looks for it: see 'A service was migrated by hand' in the"
+        " runbook.",
     ),
     "bound-renamed": Code(
         "plan",
@@ -216,21 +214,19 @@ CODES = {
     ),
     "bound-moved": Code(
         "window",
-        "Somebody changed the bound meanwhile, usually a client that still runs. Find out who, stop that, and run the "
-        "playbook again.",
+        "Somebody changed the bound meanwhile, usually a client that still runs. Find out who, and stop that.",
     ),
     "timelock-unreachable": Code(
         "plan", "Check addresses, ports and http or https in the server list, and that a majority of the servers run."
     ),
     "timelock-no-leader": Code(
         "plan",
-        "If the TimeLock servers have just started, raise timelock_timeout, and run the playbook again. Otherwise look"
+        "If the TimeLock servers have just started, raise timelock_timeout. Otherwise look"
         " in their logs for why they elect no leader: each must reach the others.",
     ),
     "timelock-many-leaders": Code(
         "plan",
-        "Check that the list of TimeLock servers names one cluster. If it does, look at the servers' logs, and run"
-        " the playbook again.",
+        "Check that the list of TimeLock servers names one cluster. If it does, look at the servers' logs.",
     ),
     "timelock-not-timelock": Code(
         "plan", "Check address and port of that TimeLock server in the inventory, and timelock_context_path."
@@ -257,19 +253,16 @@ CODES = {
     "timelock-too-old": Code("plan", "Upgrade TimeLock to 0.643.0 or later first."),
     "timelock-client-limit": Code(
         "prepare",
-        "Raise max-number-of-clients, or allow new clients, on every TimeLock server; then run the playbook again.",
+        "Raise max-number-of-clients, or allow new clients, on every TimeLock server.",
     ),
     "timelock-stuck": Code(
         "plan", "Look at the TimeLock servers' logs. A namespace that was fast-forwarded too far never answers again."
     ),
     "timelock-behind": Code(
         "window",
-        "Start nothing. Find out from the TimeLock servers' logs why TimeLock is behind, before you run the"
-        " playbook again.",
+        "Start nothing. Find out first, from the TimeLock servers' logs, why TimeLock is behind.",
     ),
-    "timelock-not-quiet": Code(
-        "window", "Find who still takes timestamps of the namespace, and stop that. Then run the playbook again."
-    ),
+    "timelock-not-quiet": Code("window", "Find who still takes timestamps of the namespace, and stop that."),
     "timelock-went-backwards": Code(
         "window",
         "Start nothing. This TimeLock issues timestamps out of order. Check that the server list names one cluster."
@@ -278,16 +271,16 @@ CODES = {
     "node-unreachable": Code(
         "plan", "Fix what keeps Ansible from looking at the node. Leave the node in its group: it may be running."
     ),
-    "node-unhealthy-before": Code("plan", "Bring the node into service first, then run the playbook again."),
-    "node-lost": Code("window", "Make the node reachable, then run the playbook again."),
+    "node-unhealthy-before": Code("plan", "Bring the node into service first."),
+    "node-lost": Code("window", "Make the node reachable."),
     "node-still-running": Code(
         "window",
         "See in the node's log why the process does not end. If it is only slow, raise atlasdb_stop_timeout."
-        " Otherwise end it with kill. Then run the playbook again.",
+        " Otherwise end it with kill.",
     ),
     "port-still-open": Code(
         "window",
-        "As root on the node, ss -tlnp shows which process listens there. Stop it, and run the playbook again.",
+        "As root on the node, ss -tlnp shows which process listens there. Stop it.",
     ),
     "kvs-session-open": Code(
         "plan",
@@ -303,8 +296,7 @@ CODES = {
     ),
     "fence-shared": Code(
         "plan",
-        "Give the service a database login of its own in its configuration, and restart it. Then run the playbook"
-        " again.",
+        "Give the service a database login of its own in its configuration, and restart it.",
     ),
     "fence-changed": Code(
         "plan",
@@ -316,9 +308,7 @@ CODES = {
         "Unset atlasdb_kvs_new_login. The run then makes the same checks, but a client that they miss can still use"
         " the old login.",
     ),
-    "fence-open": Code(
-        "window", "Find out who keeps those sessions or changes the login, and stop that. Then run the playbook again."
-    ),
+    "fence-open": Code("window", "Find out who keeps those sessions or changes the login, and stop that."),
     "probe-blind": Code(
         "plan",
         "Correct atlasdb_service_manager, atlasdb_service_unit, atlasdb_service_ports or the store's address: a"
@@ -326,7 +316,7 @@ CODES = {
     ),
     "proof-missing": Code(
         "plan",
-        "Run the playbook again, which repeats the check. If it is refused again, see on every host that no process"
+        "The next run repeats the check. If that is refused too, see on every host that no process"
         " of the service is left that the run does not know, and say so in timelock_accept_unproven. The run then"
         " goes without the proof, and would not notice such a process.",
     ),
@@ -335,59 +325,53 @@ CODES = {
     ),
     "operator-locked": Code(
         "plan",
-        "If that run is alive, wait for it to end. If it has died, run the playbook again with -e"
-        " timelock_take_over_run=RUN, where RUN is that run's name. To only release the lock, see 'A lock is left'"
+        "If that run is alive, wait for it to end. If it has died, add -e timelock_take_over_run=RUN to the command,"
+        " where RUN is that run's name. To only release the lock, see 'A lock is left'"
         " in the runbook.",
     ),
-    "operator-lock-lost": Code("any", "Another run has taken over the lock. Let it finish, and check with status.yml."),
+    "operator-lock-lost": Code("any", "Another run has taken over the lock. Let it finish."),
     "window-too-long": Code(
         "window",
-        "See with status.yml whether the service is up again. The output says which step took the time: fix the"
-        " cause, or raise timelock_window_limit. Then run the playbook again.",
+        "The output says which step took the time: fix the cause, or raise timelock_window_limit.",
     ),
-    "plan-stale": Code("plan", "Make a new plan with plan.yml, and read it. Then run the playbook again."),
+    "plan-stale": Code("plan", "Make a new plan, and read it."),
     "node-unhealthy": Code(
         "after",
-        "Fix what the node's log says, on the node or in the inventory. Then run the playbook again.",
+        "Fix what the node's log says, on the node or in the inventory.",
     ),
     "node-not-on-timelock": Code(
         "after",
-        "Fix what the node's log and configuration show, on the node or in the inventory. Then run the playbook again.",
+        "Fix what the node's log and configuration show, on the node or in the inventory.",
     ),
     "config-rewritten": Code(
         "after",
         "Find what writes the file at each start, such as an ExecStartPre or the start script. Take that out, or have "
-        "it write the new configuration. Then run the playbook again.",
+        "it write the new configuration.",
     ),
     "migration-by-hand": Code(
         "plan",
         "Start no node yet. If one may have served on TimeLock, see 'Files for TimeLock, and an active store' in"
-        " the runbook. Otherwise give each node the configuration file that it had before, start them, and run"
-        " migrate.yml.",
+        " the runbook. Otherwise give each node the configuration file that it had before, and start them.",
     ),
     "migration-unsuitable": Code(
         "plan",
-        "Set timelock_migration to manual, the default: the playbook then does the migration, and not the service's"
-        " client.",
+        "Set timelock_migration to manual, the default: the run then does the migration, and not the service's client.",
     ),
     "migration-not-done": Code(
         "after",
-        "Start nothing. Set timelock_migration to manual and run migrate.yml again: the playbook then stops the"
+        "Start nothing. Set timelock_migration to manual: the next run then stops the"
         " nodes, and does the migration in place of the service's client.",
     ),
-    "hook-failed": Code(
-        "after", "Fix the task that failed. Then run the playbook again: it repeats the task file on every node."
-    ),
+    "hook-failed": Code("after", "Fix the task that failed. The next run repeats the task file on every node."),
     "config-drifted": Code(
         "status",
-        "Find who changed the node's configuration after the migration, and stop that. Then run migrate.yml again.",
+        "Find who changed the node's configuration after the migration, and stop that.",
     ),
     "node-on-old-service": Code(
         "status",
-        "Stop that node now: it issues timestamps from memory. Then run what status.yml names, which takes the node to "
-        "TimeLock.",
+        "Stop that node now: it issues timestamps from memory.",
     ),
-    "reverse-unfinished": Code("plan", "Run reverse.yml again, with --limit for this service. Then you can migrate."),
+    "reverse-unfinished": Code("plan", "Finish that rollback first."),
     "server-cluster-split": Code("plan", "Run without --limit: what one server may do depends on all the others."),
     "server-config-invalid": Code("plan", "Correct the variables of the role timelock_server."),
     "server-tls-missing": Code(
@@ -421,14 +405,12 @@ CODES = {
         " members, set up another cluster, and move the services to it.",
     ),
     "server-clusters-differ": Code("plan", "Put the servers of one cluster into timelock_servers, and only those."),
-    "server-quorum": Code("window", "Bring the other servers into service first, then run again."),
-    "server-not-serving": Code(
-        "after", "Look at that server's log and fix it, then run again: it goes on with that server."
-    ),
+    "server-quorum": Code("window", "Bring the other servers into service first."),
+    "server-not-serving": Code("after", "Look at that server's log and fix it. The next run goes on with that server."),
     "server-bootstrap-unfinished": Code(
         "after",
-        "Remove nothing from the servers, and migrate no service yet. Fix the failure above, and run the playbook"
-        " again: a second run finishes the bootstrap.",
+        "Remove nothing from the servers, and migrate no service yet. Fix the failure above: the next run finishes the"
+        " bootstrap.",
     ),
     "workload-denied": Code(
         "plan", "Log in to the cluster, and give that login the Role under 'Kubernetes' in docs/privileges.md."
@@ -437,7 +419,7 @@ CODES = {
         "plan",
         "Stop that operator, and remove the owner reference for the time of the run. Or move the service by hand.",
     ),
-    "workload-rollout": Code("plan", "Wait until it has ended, or undo it, then plan again."),
+    "workload-rollout": Code("plan", "Wait until it has ended, or undo it."),
     "workload-unsupported": Code("plan", "See the limits in docs/kubernetes.md for another way."),
     "config-shared": Code(
         "plan",
@@ -454,8 +436,8 @@ CODES = {
         "plan", "Restore TimeLock first. If it is gone for good, see 'TimeLock is lost' in the runbook."
     ),
     "rename-unclear": Code("plan", "Name one service with --limit, and its new namespace with timelock_rename_to."),
-    "rename-not-migrated": Code("plan", "Only a service on TimeLock has a namespace there: run migrate.yml first."),
-    "rename-unfinished": Code("plan", "Run rename_namespace.yml again with the same timelock_rename_to to finish it."),
+    "rename-not-migrated": Code("plan", "Only a service on TimeLock has a namespace there: migrate it first."),
+    "rename-unfinished": Code("plan", "Finish that rename first, or give it up."),
     "reverse-multi-node": Code(
         "plan", "Stay on TimeLock: this AtlasDB version has no embedded service of several nodes."
     ),

@@ -66,7 +66,7 @@ def to_embedded(
     )
     if login and _login(install, root) == login.username:
         found = f"The login {login.username} would stay: no kept file has the former one and its password in the open."
-        do = "Write the former login and its password into the file, restart no node, and run reverse.yml again."
+        do = "Write the former login and its password into the file, and restart no node."
         raise Refusal("config-invalid", found, do)
     mode = read_config(install, runtime, version=version or None, **where).mode
     if mode not in (EMBEDDED, LEADER):

@@ -14,7 +14,7 @@ from typing import NamedTuple
 from ..refusal import Refusal
 from .kubectl import Object
 
-_MOUNT_IT = "Mount the file from a ConfigMap or a Secret, deploy that, and plan again."
+_MOUNT_IT = "Mount the file from a ConfigMap or a Secret, and deploy that."
 
 
 class Key(NamedTuple):

@@ -38,7 +38,7 @@ def _of_own(workload: Workload, own: Sequence[Object]) -> Iterator[Refusal]:
     for one in own:
         yield from unknown_owners(one)
         if one.get("immutable"):
-            do = "Deploy the workload with one that is not, and plan again."
+            do = "Deploy the workload with one that is not."
             yield Refusal("config-not-writable", f"{name_of(one)} is immutable.", do)
     if spec.get("paused") or spec.get("updateStrategy", {}).get("rollingUpdate", {}).get("partition"):
         found = f"The rollout of {workload.name} is paused, or has a partition: new pods would not get the gate."

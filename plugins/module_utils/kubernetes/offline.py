@@ -13,6 +13,7 @@ from typing import Any
 
 from ..node.files.epoch import Run
 from ..node.files.names import HOLD_FIRST_LINE, is_hold
+from ..proofs import TAKE_AGAIN
 from ..refusal import Refusal
 from .mounts import mounts
 from .notes import Hold
@@ -217,7 +218,7 @@ def _may_go_on(workload: Workload) -> bool:
 def require_held(workload: Workload) -> Hold:
     held = workload.notes.hold
     if held is None:
-        raise Refusal("proof-missing", f"{workload.name} is not held (kept from starting).", "Run the playbook again.")
+        raise Refusal("proof-missing", f"{workload.name} is not held (kept from starting).", TAKE_AGAIN)
     if held.key != str(workload.install) or not workload.has_known_file:
         writer = writer_of(workload.objects[workload.install.source], workload.install.key)
         found = f"{writer} has given {workload.name} another configuration while it was held, in {workload.install}."

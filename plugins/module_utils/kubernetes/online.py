@@ -97,7 +97,7 @@ def _rewritten(workload: Workload, run: Run) -> Refusal:
     workload.stop = Stop()
     offline.stop(workload, run, {}, insists=True)
     found = f"{writer} has rewritten {workload.install} during the start of {workload.name}."
-    return Refusal("config-rewritten", found, "Pause whatever deploys it, then run the playbook again.")
+    return Refusal("config-rewritten", found, "Pause whatever deploys it.")
 
 
 def tidy(workload: Workload) -> None:

@@ -46,7 +46,7 @@ def switch_in(workload: Workload, run: Run, looked_at: Files | None) -> None:
     held, staged = offline.require_held(workload), workload.notes.staged
     if staged is None or staged.source != workload.own_files:
         found = f"No new configuration is staged for the files that {workload.name} has now."
-        raise Refusal("config-changed", found, "Run the playbook again, which stages it anew.")
+        raise Refusal("config-changed", found, "Nothing is to be fixed: the next run stages it anew.")
     earlier = workload.notes.switch
     leaves_embedded = not (staged.embedded or staged.from_timelock)
     embedded = staged.source if leaves_embedded else earlier and earlier.embedded
@@ -59,7 +59,7 @@ def put_back(workload: Workload, run: Run, kept: bool) -> None:
     if notes.hold is None:
         if last_switch(workload) in (SWITCHED, REVERSED if kept else SWITCHED) and (workload.is_gated or not kept):
             found = f"{workload.install} is the new configuration, which a run has switched in."
-            raise Refusal("config-mixed-active", found, "Run what status.yml names.")
+            raise Refusal("config-mixed-active", found, "Leave that file, and start no pod by hand.")
         workload.changed = workload.changed or notes.staged is not None
         workload.note(staged=None)
         return
@@ -80,7 +80,7 @@ def prove_configured(workload: Workload) -> dict[str, Any]:
     how = last_switch(workload)
     if how not in (SWITCHED, REVERSED) or not workload.is_gated:
         found = f"{workload.name} does not have the file and the gate that the run has given it."
-        raise Refusal("proof-missing", found, "Pause whatever deploys it, then run the playbook again.")
+        raise Refusal("proof-missing", found, "Pause whatever deploys it.")
     offline.require_ended(workload)
     detail = f"{workload.install} is what a run has switched in, and new pods are gated"
     return {"kind": "configured", "how": how, "seen_before": workload.was_seen, "detail": detail}

@@ -29,7 +29,7 @@ from .pods import EXPIRED_SECONDS, HELD, Pod, is_gated
 HELD_BY = "atlasdb.timelock/held-by"
 _UNIT = re.compile(r"(deployment|statefulset)/[a-z0-9][a-z0-9.-]*")
 _CORRECT_IT = "Correct atlasdb_service_unit, atlasdb_kubernetes_namespace or atlasdb_kubernetes_context."
-_LET_THEM_GO = "Deploy it again. If it is gone for good, repair.yml removes the finalizers."
+_LET_THEM_GO = "Deploy it again. If it is gone for good, see docs/kubernetes.md for how its pods lose their finalizers."
 _FIRST_POLL_SECONDS, _LAST_POLL_SECONDS, _POLL_SHARE = 0.2, 2.0, 0.05
 
 

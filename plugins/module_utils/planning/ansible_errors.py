@@ -54,9 +54,6 @@ _REACH = (
 _MEND = "Fix what it says, on the host or in the inventory. Leave the node in its group: it may be running."
 
 
-AGAIN = "Then run the playbook again."
-
-
 def unread_host(name: str, result: Mapping) -> Refusal:
     """The refusal for a host whose first task has gone wrong with this ``result``."""
     if result.get("code"):
@@ -75,13 +72,13 @@ def become_silence(result: Mapping) -> str | None:
     return f"become has failed: it gave no prompt and no answer {within}" if found else None
 
 
-def advice_for(result: Mapping, then: str = "") -> str:
-    """The advice for the ``result`` of a task that failed without a code, followed by ``then``."""
+def advice_for(result: Mapping) -> str:
+    """The advice for the ``result`` of a task that failed without a code."""
     said = str(result.get("msg", ""))
     if _NO_TERMINAL.search(f"{said} {result.get('module_stderr')} {result.get('module_stdout')}"):
-        return f"{_REQUIRETTY} {then}".rstrip()
+        return _REQUIRETTY
     if become_silence(result):
-        return f"{_SLOW_BECOME} {then}".rstrip()
+        return _SLOW_BECOME
     causes, otherwise = (_ALIVE, _REACH) if result.get("unreachable") else (_CAUSES, _MEND)
     known = (do for cause, do in causes if re.search(cause, said, re.IGNORECASE))
-    return f"{next(known, otherwise)} {then}".rstrip()
+    return next(known, otherwise)

@@ -18,7 +18,7 @@ from .coordinator import Coordinator, ask_timelock, update_record
 from .given import Given
 from .results import Intent, Released, Turn
 
-_AGAIN = "No other node was stopped. Run {} again, which begins with the nodes that do not serve."
+_FIX_THEM = "No other node was stopped. Fix what their logs say: the next run begins with the nodes that do not serve."
 
 
 def prepare_list(caller: Coordinator, given: Given, intent: Intent) -> None:
@@ -74,4 +74,4 @@ def _states_after(caller: Coordinator, given: Given, turns: Sequence[Sequence[st
 def _require_serving(given: Given, sights: Mapping[str, Result]) -> None:
     down = [f"{node} does not serve: {sight['state']}." for node, sight in sights.items() if not sight["serves"]]
     if down:
-        raise Refusal("node-unhealthy", " ".join(down), _AGAIN.format(given.known.playbook))
+        raise Refusal("node-unhealthy", " ".join(down), _FIX_THEM)

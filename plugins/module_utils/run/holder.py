@@ -83,7 +83,7 @@ def holder_of_worker(run_id: str) -> dict:
     holder = holder_of(run_id, run)
     if forked_by and os.getppid() != run:
         raise Refusal(
-            "operator-lock-lost", f"The run {run_id} has ended: its process {run} is gone.", "Run the playbook again."
+            "operator-lock-lost", f"The run {run_id} has ended: its process {run} is gone.", "Nothing is to be fixed."
         )
     return holder
 

@@ -100,7 +100,7 @@ def _require_never_configured(node: dict) -> None:
 
 _MOUNT_IT = (
     "Check whether its volume is mounted. A new cluster would issue every timestamp again. Only if no client is"
-    " left that ever used these addresses, remove those files, and run the playbook again."
+    " left that ever used these addresses, remove those files."
 )
 
 

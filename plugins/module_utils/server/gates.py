@@ -15,7 +15,7 @@ from .record import SERVING
 _START_TIMEOUT = "timelock_server_start_timeout"
 _DOES_NOT_LISTEN = (
     "Look at the logs of the servers that do not listen: journalctl for their unit, and var/log in their root. If they"
-    f" were still starting, raise {_START_TIMEOUT}. Then run the playbook again."
+    f" were still starting, raise {_START_TIMEOUT}."
 )
 
 

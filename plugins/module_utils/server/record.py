@@ -20,7 +20,7 @@ FOUNDED = "founded"
 SERVING = "serving"
 """All servers have started, and this one was seen to keep its timestamps over a restart."""
 
-_ONE_AT_A_TIME = "This step changed nothing. Let one run of timelock_servers.yml end, then start the other again."
+_ONE_AT_A_TIME = "This step changed nothing. Let the other run on these servers end first."
 
 
 def read(root: str) -> dict | None:

@@ -69,7 +69,7 @@ def require_restorable(state: StoreState, raise_only: bool = False, guarded: boo
         raise Refusal(
             "bound-moved",
             f"The bound was live when it was read, and the store is {state.state} now. It is not made live again.",
-            "Start nothing. Run migrate.yml again: it goes forward.",
+            "Start nothing. The next run goes forward.",
         )
 
 

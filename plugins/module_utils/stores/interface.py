@@ -354,7 +354,7 @@ def unseen(refusal: Refusal) -> FateUnknown:
     return FateUnknown(
         refusal.code,
         f"{refusal.found} A change was sent, and whether it was made is unknown.",
-        "Start nothing. Run again when the store answers: the run reads it, and goes on from there.",
+        "Start nothing. Wait until the store answers: the next run reads it, and goes on from there.",
     )
 
 

@@ -51,7 +51,7 @@ def must_take(
             f"Another run has locked the service {service} since this run planned it: the lock's epoch was"
             f" {planned}, and is {epoch}."
         )
-        raise Refusal("plan-stale", found, "Run the playbook again, which makes a new plan.")
+        raise Refusal("plan-stale", found, "Nothing is to be fixed: the next run makes a new plan.")
     return True
 
 

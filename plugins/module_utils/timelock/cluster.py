@@ -145,7 +145,7 @@ def wait_until_idle(earlier: dict, seconds: float) -> None:
     passed = since(earlier["quiet_from"])
     if passed is None:
         found = "The first check of the namespace was on another machine, or before a restart of this one."
-        raise Refusal("timelock-not-quiet", found, "Run the playbook again.")
+        raise Refusal("timelock-not-quiet", found, "Nothing is to be fixed: the next run checks anew.")
     time.sleep(max(0.0, seconds - passed))
 
 
@@ -161,7 +161,7 @@ def require_idle(earlier: dict, later: dict) -> None:
     """
     if earlier["leader"] != later["leader"]:
         found = f"TimeLock's leader changed from {earlier['leader']} to {later['leader']} meanwhile."
-        raise Refusal("timelock-not-quiet", found, "Run the playbook again.")
+        raise Refusal("timelock-not-quiet", found, "Nothing is to be fixed: the next run checks anew.")
     taken = later["fresh_timestamp"] - earlier["fresh_timestamp"] - 1
     if taken:
         found = f"No node should use the namespace now, but somebody took {taken} timestamps of it between two checks."

@@ -20,7 +20,7 @@ TIMEOUT = "timelock_timeout"
 """The variable that the remedies name for a longer wait."""
 
 SLOW = (
-    f"Raise {TIMEOUT}, and run the playbook again: a TimeLock that has just started can take more than 30 s for its"
+    f"Raise {TIMEOUT}: a TimeLock that has just started can take more than 30 s for its"
     " first namespace. If it stays silent, look at its servers' logs and load."
 )
 NOT_LISTENING = "Nothing listens there. Start TimeLock on those servers, or correct their port in the server list."

@@ -113,7 +113,7 @@ class OperationAction(Reconnecting):
                 route = stack.enter_context(SshRoute(self._connection, host))
             except AnsibleError as error:
                 found = f"The run cannot connect through the host {host}: {printable(str(error)).rstrip('.')}."
-                do = "Make that host reachable (timelock_via names it), then run again."
+                do = "Make that host reachable (timelock_via names it)."
                 return Refusal("node-lost", found, do).result()
             return self._run_here(task_vars, route, call)
 
@@ -128,5 +128,5 @@ class OperationAction(Reconnecting):
         except AnsibleConnectionFailure as error:
             where = self._task.delegate_to or task_vars["inventory_hostname"]
             found = f"The delegate host {where} does not answer: {printable(str(error)).rstrip('.')}."
-            lost = Refusal("node-lost", found, "Make that host reachable (timelock_delegate names it), then run again.")
+            lost = Refusal("node-lost", found, "Make that host reachable (timelock_delegate names it).")
             return {**lost.result(), "fate_unknown": True}

@@ -170,7 +170,7 @@ class SshRoute(Route):
         return self._ssh("there", shlex.join(command))
 
 
-_COME_BACK = "Make it reachable, then run again."
+_COME_BACK = "Make it reachable."
 _FORWARD = (
     "Let it, for the login that Ansible has on {0}, with AllowTcpForwarding and PermitOpen in sshd_config. Then type"
     " there: systemctl reload ssh."

@@ -24,7 +24,7 @@ from ansible import constants
 from ansible.plugins.loader import callback_loader
 from ansible.utils.display import Display
 
-from ...module_utils.planning.outputs.instructions import TO_GIVE_UP
+from ...module_utils.planning.outputs.status import TO_GIVE_UP
 from ...module_utils.printable import limit_to, printable
 from ...module_utils.report.outage import DONE
 from ...module_utils.report.outcome import left_down

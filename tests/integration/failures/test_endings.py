@@ -138,7 +138,7 @@ def test_a_migration_rolls_back_without_a_timelock_that_is_gone_before_any_node_
         with services.paused("begin-read_back") as run:
             kill(timelock)
             (tmp_path / "gone").touch()
-        assert f"{services.services[0].name} is up. It is not migrated: the run has taken it back." in screen(run)
+        assert f"{services.services[0].name} is up. It is not migrated: the run has rolled it back." in screen(run)
         assert "timelock-unreachable" in screen(run) and "unproven" not in " ".join(run.verdict), run.tail
         services.assert_as_before()
 
@@ -171,7 +171,7 @@ def test_a_rename_whose_nodes_do_not_start_comes_back_by_itself(lab, tmp_path):
         for node in service.nodes:
             failed_starts.fail(node, f"new-{service.name}")
         run = services.play("rename_namespace.yml", "-e", f"timelock_rename_to=new-{service.name}")
-        assert f"{service.name} is up. It is not renamed: the run has taken it back." in screen(run), run.tail
+        assert f"{service.name} is up. It is not renamed: the run has rolled it back." in screen(run), run.tail
         assert not any("new-" in node.config_path.read_text() for node in service.nodes)
         services.assert_migrated()
         for node in service.nodes:
@@ -204,7 +204,7 @@ def test_a_rollback_whose_node_a_watchdog_has_started_already_ends_well(lab, tmp
         with services.paused(moment_of("before", "reverse_restore", task)) as run:
             node.start()
             node.wait_healthy()
-        assert f"{node.service.name} is up. It is not migrated: the run has taken it back." in screen(run), run.tail
+        assert f"{node.service.name} is up. It is not migrated: the run has rolled it back." in screen(run), run.tail
         services.assert_as_before()
 
 

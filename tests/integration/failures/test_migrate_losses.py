@@ -129,7 +129,7 @@ def test_status_alarms_and_another_run_is_refused_and_neither_changes_anything(s
     assert story.looks[0] == story.looks[1] == story.looks[2]
     assert any(line.startswith(f"{story.revived.name}: config-mixed-active: ") for line in story.status.said())
     assert any(
-        "config-mixed-active" in line and "with timelock_accept_unproven" in line for line in story.again.reasons
+        "config-mixed-active" in line and "say so in timelock_accept_unproven" in line for line in story.again.reasons
     )
 
 

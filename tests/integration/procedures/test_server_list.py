@@ -69,7 +69,7 @@ def test_a_wrong_server_is_named_and_a_corrected_list_comes_to_one_node_after_th
         assert _named(services, [*right, wrong]) == [[*right, wrong]] * 2
 
         services.set(timelock_server_urls=right)
-        assert "run server_list.yml" in services.play("status.yml").output
+        assert "see 'Another list of TimeLock'" in services.play("status.yml").output
         before = [node.process() for node in services.nodes]
         leave, join, joined = tmp_path / "leave.yml", tmp_path / "join.yml", tmp_path / "joined"
         leave.write_text("- ansible.builtin.fail: {msg: The node is half drained}\n")

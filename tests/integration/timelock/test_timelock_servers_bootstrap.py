@@ -78,7 +78,7 @@ def test_it_ends_with_what_it_has_left_and_that_a_second_run_finishes_it(story):
     assert story.hasty.codes[-1] == "server-bootstrap-unfinished", story.hasty.tail
     (said,) = story.hasty.said("Say what the bootstrap has left")
     assert all(f"{name} is up, with data and is-new-service: true" in said for name in NAMES)
-    assert "a second run finishes the bootstrap" in said
+    assert "the next run finishes the bootstrap" in said
 
 
 def test_a_second_run_waits_for_the_election_and_finishes_though_all_servers_were_down(story):

@@ -131,8 +131,7 @@ def _acquire(beside: Beside, call: Call) -> int:
                 raise Refusal(
                     "operator-locked",
                     f"Another module still works on {beside.path} after {timeout:g} s of waiting: {holder}.",
-                    "Wait until that process has ended, then run the playbook again. If it hangs, find out why"
-                    " before you end it.",
+                    "Wait until that process has ended. If it hangs, find out why before you end it.",
                 ) from None
         if call.epoch:
             _try_bytes(descriptor, fcntl.LOCK_SH, call.epoch, 1)

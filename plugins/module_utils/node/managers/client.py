@@ -36,7 +36,7 @@ class Client:
         try:
             return program.ask(self.command(*arguments), _TIMEOUT_SECONDS)
         except TimeoutError as error:
-            do = f"See on the node why {self._name} does not answer, then run the playbook again."
+            do = f"See on the node why {self._name} does not answer."
             raise Refusal("probe-blind", f"{self._name} did not answer within {_TIMEOUT_SECONDS} s.", do) from error
         except OSError as error:
             found = f"There is no {os.path.basename(self._command[0])} on this node that can be run."
@@ -55,7 +55,7 @@ class Client:
         """The refusal for an ``answer`` that is of no use."""
         words = (answer.words.strip() or answer.output.strip())[:_WORDS].rstrip(".")
         found = f"{self._name} {verb} failed with status {answer.status}: {words}."
-        return Refusal("probe-blind", found, do or f"Fix what {self._name} says there, then run the playbook again.")
+        return Refusal("probe-blind", found, do or f"Fix what {self._name} says there.")
 
 
 def _account(user: str) -> pwd.struct_passwd:

@@ -51,7 +51,7 @@ def _difference(shared: dict, names: list, key: str) -> Refusal | None:
 
 _OF_ONE_SERVICE = (
     "If these are nodes of two services, correct atlasdb_service_name, or the groups of the inventory. Only if"
-    " they are one service, make their configuration files agree. Then plan again."
+    " they are one service, make their configuration files agree."
 )
 
 
@@ -119,8 +119,8 @@ def check_same_timelock(service: Service, _course: Course) -> list:
 
 
 _ONE_CLUSTER = (
-    "A server is in both lists. If the inventory's is right, run server_list.yml, which brings it to one node after the"
-    " other; if not, correct timelock_server_urls."
+    "A server is in both lists. If the inventory's is right, bring it to the nodes: see 'Another list of TimeLock' in"
+    " the runbook. If not, correct timelock_server_urls."
 )
 _ASK_THE_LOST_ONE = (
     "Name these servers for this run (timelock_server_urls), even if there is a new TimeLock: so the run sees that "

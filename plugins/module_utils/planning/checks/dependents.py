@@ -106,7 +106,7 @@ def _order(provider: str, others: list, number: int | None) -> str:
     return (
         f"In this order: stop {provider} and {names}; read {bound} again; fast-forward the namespace of each of {names}"
         f" on TimeLock to at least that (timelock_fast_forward); configure {names} for TimeLock, and start them; start"
-        f" {provider} as it was, and run migrate.yml for it."
+        f" {provider} as it was, and migrate it."
     )
 
 
@@ -115,7 +115,7 @@ def _order_behind(provider: str, name: str, number: int | None) -> str:
     kept = f"at least the backup of {provider}" + (f" ({number})" if number is not None else "")
     return (
         f"In this order: stop {name}; fast-forward its namespace on TimeLock to {kept} (timelock_fast_forward);"
-        f" configure {name} for TimeLock, and start it. Or bring {provider} back by reverse.yml."
+        f" configure {name} for TimeLock, and start it. Or roll {provider} back."
     )
 
 

@@ -23,7 +23,10 @@ REST = "rest"
 
 MISPLACED = "bound-manual-backup"
 
-DO = "Start nothing. If no client ever ran on TimeLock, repair.yml does the rest of what was begun by hand."
+DO = (
+    "Start nothing. If no client ever ran on TimeLock, a repair does the rest: see 'A service was migrated by hand' in"
+    " the runbook."
+)
 
 
 def needed_repair(service: Service) -> str | None:

@@ -99,7 +99,7 @@ def _unseen(service: Service, node: Node, course: Course, sound: bool) -> list:
         return [_suspended(node)] if node.process.suspended and not service.record.unfinished else []
     if _is_starting(service, node):
         found = f"{node.name} is still starting: its process began {node.up_for:.0f} s ago, and does not serve yet."
-        return [Refusal(DOWN, found, "Wait until it serves, then run the playbook again.")]
+        return [Refusal(DOWN, found, "Wait until it serves.")]
     state, ports = node.probe["manager_state"], node.facts["ports"]
     silent = [str(port) for port in ports if port not in node.process.listening_own]
     if node.serves_unseen:
@@ -172,20 +172,16 @@ _WHICH_SERVICE = (
     "Correct atlasdb_service_manager and atlasdb_service_unit (atlasdb_pid_file, where there is one): they have to name"
     " what runs."
 )
-_START_IT = (
-    "Bring the node into service first, then plan again. If it does run, correct atlasdb_service_unit or"
-    " atlasdb_pid_file."
-)
+_START_IT = "Bring the node into service first. If it does run, correct atlasdb_service_unit or atlasdb_pid_file."
 _HEAL_IT = (
-    "Bring the node into service first, then plan again. If it does serve, correct atlasdb_health_url, which must"
+    "Bring the node into service first. If it does serve, correct atlasdb_health_url, which must"
     " answer 200. atlasdb_health_login or atlasdb_health_headers give it a login."
 )
-_READY_IT = "See that the workload has its replicas, and that all are ready. Then plan again."
+_READY_IT = "See that the workload has its replicas, and that all are ready."
 _WHICH_PORTS = "Set atlasdb_service_ports to the ports on which the service listens, or leave it out."
 _NOT_YET = "Do not start it yet. Fix the other refusals first: with a wrong store it could issue old timestamps again."
 _TAKE_IT_TO_TIMELOCK = (
-    "It has its old configuration, and the store is invalidated: stop it if it runs, and do not start it. Then run what"
-    " status.yml names, which takes it to TimeLock."
+    "It has its old configuration, and the store is invalidated: stop it if it runs, and do not start it."
 )
 
 

@@ -15,7 +15,7 @@ from ..facts import HELD, MIGRATE, RENAME, REVERSE, Course, Service, note_accept
 from .configuration_checks import GIVE_IT_THEIRS
 
 _UNFINISHED = {
-    MIGRATE: ("rename-not-migrated", "A migration of {} began", "Run migrate.yml again, which ends it. Then rename."),
+    MIGRATE: ("rename-not-migrated", "A migration of {} began", "Finish that migration first, or give it up."),
     REVERSE: ("reverse-unfinished", "The rollback of {} to its embedded timestamps began", None),
     RENAME: ("rename-unfinished", "A rename of the namespace of {} began", None),
 }
@@ -54,8 +54,7 @@ def advice_after_lost_rename(service: Service) -> str | None:
         f"Stop every node of {service.name} first: one that runs takes timestamps as soon as a TimeLock answers. Then "
         f"bring the namespaces {service.record.get('renamed_from')} and {service.renaming_to}, on a TimeLock at the "
         "same addresses, restored or new, above every timestamp that either ever gave out, with timelock_fast_forward:"
-        " see 'TimeLock is lost' in the runbook for that number. Then run "
-        f"rename_namespace.yml again, to {service.renaming_to}."
+        " see 'TimeLock is lost' in the runbook for that number."
     )
 
 

@@ -45,8 +45,8 @@ def check_store_state(service: Service) -> Refusal | None:
 
 
 _BRING_IT_BACK = (
-    "Start nothing. repair.yml cannot move the backup during a rollback or a rename. Move it by hand, as 'A number is"
-    " to be written by hand' in the runbook says. Then run what status.yml names."
+    "Start nothing. A repair cannot move the backup during a rollback or a rename. Move it by hand, as 'A number is"
+    " to be written by hand' in the runbook says."
 )
 _OPEN_IT = (
     "Somebody rolled the service back by hand, and left the backup. Its embedded timestamps go on from the live bound,"

@@ -82,7 +82,7 @@ _MAY_MIGRATE = (
     " release none by hand. migrate.yml ends it."
 )
 _STOP_IT = (
-    "Stop it now, and see that its process is gone. Then run migrate.yml, with timelock_accept_unproven: see 'Nodes on"
+    "Stop it now, and see that its process is gone. Then say so in timelock_accept_unproven: see 'Nodes on"
     " both sides' in the runbook."
 )
 
@@ -163,7 +163,7 @@ def _active(service: Service) -> Refusal | None:
     idle, unaware = _is_idle(service), _unaware(service)
     renamed = service.record.began == RENAME and not service.embedded
     everywhere = len(service.on_timelock) == len(service.nodes) or renamed
-    do = _AGAIN_WITHOUT_PROOF if service.lost_its_invalidation else None
+    do = _WITHOUT_PROOF if service.lost_its_invalidation else None
     if not everywhere or (unaware and service.no_run_switched and not idle):
         found = f"{', '.join(service.on_timelock)} are configured for TimeLock, and the store is still active."
         waiting = service.no_run_switched and not any(node.may_be_on_timelock for node in service.nodes)
@@ -199,10 +199,10 @@ def _given_out_twice(service: Service) -> str | None:
     return _WHETHER_IT_WAS_AHEAD if left_live else None
 
 
-_AGAIN_WITHOUT_PROOF = (
+_WITHOUT_PROOF = (
     "Start nothing. The bound is TS, the number that the run recorded after the stop, so nobody has used it since."
-    " See on every host that no node runs but those on TimeLock. Then run migrate.yml again, with"
-    " timelock_accept_unproven set to what you have checked."
+    " See on every host that no node runs but those on TimeLock. Then set timelock_accept_unproven to what you have"
+    " checked."
 )
 _DOWN_UNTIL_INVALIDATED = (
     "Stop it now: it may issue timestamps from memory. Start it, with the file that it has, once the store is "
@@ -210,8 +210,7 @@ _DOWN_UNTIL_INVALIDATED = (
 )
 _GIVE_BACK = (
     "Restart none of these nodes with this configuration: it would begin on TimeLock, while the store is active."
-    " Give each the file that it had before; a process that runs goes on with it. Start what is down, and plan"
-    " again."
+    " Give each the file that it had before; a process that runs goes on with it. Start what is down."
 )
 _LET_THE_OTHERS_RUN = (
     "Start none of these nodes with this configuration: they would use TimeLock, while the others use the store."
@@ -221,7 +220,7 @@ _LET_THE_OTHERS_RUN = (
 )
 _WHETHER_IT_SERVED = (
     "The nodes' logs say whether one has served on TimeLock with this file. If none has, and none runs, give each the "
-    "file that it had before, start them, and plan again. If one has, see 'Files for TimeLock, and an active store' in"
+    "file that it had before, and start them. If one has, see 'Files for TimeLock, and an active store' in"
     " the runbook."
 )
 _STOP_ALL = (

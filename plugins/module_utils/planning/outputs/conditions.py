@@ -29,6 +29,9 @@ from .expected import format_duration
 STARTING, RESTARTED, RESTARTING = "starting", "restarted", "restarting"
 HUNG, UNHEALTHY, DEAD = "hung", "unhealthy", "dead"
 
+_CAUSES = 2
+_CAUSE_LENGTH = 240
+
 
 class Condition(NamedTuple):
     """``words`` say what was read that makes it so; there are none where the node's state says all."""
@@ -115,3 +118,17 @@ def _starting(node: NodeState) -> str:
     if node.read_at is None or node.age is None:
         return said
     return f"{said} since {datetime.fromtimestamp(node.read_at - node.age, timezone.utc):%H:%M:%S} UTC"
+
+
+def log_causes(states: Mapping[str, NodeState]) -> list[str]:
+    """What the logs say of the nodes that do not serve, in a line or two."""
+    found = group_by_text({node: state.cause for node, state in states.items() if state.cause})
+    return [shortened(f"{nodes}: {cause}") for cause, nodes in found[:_CAUSES]]
+
+
+def shortened(found: str) -> str:
+    """The beginning of a finding, in whole sentences where that is possible. The report has all of it."""
+    if len(found) <= _CAUSE_LENGTH:
+        return found
+    sentences = found[: _CAUSE_LENGTH + 1].rpartition(". ")[0]
+    return f"{sentences}." if len(sentences) > _CAUSE_LENGTH // 2 else f"{found[:_CAUSE_LENGTH]}..."

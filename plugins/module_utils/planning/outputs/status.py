@@ -6,18 +6,26 @@
 
 from __future__ import annotations
 
-from typing import Callable, Mapping, Optional
+from typing import Any, Callable, Mapping, NamedTuple, Optional
 
 from ...bound import ACTIVE, INVALIDATED
 from ...printable import printable
 from ..checks.node_checks import DOWN
 from ..facts import EMBEDDED_MODES, NEW, OF_TIMELOCK, RENAME, REVERSE
-from ..next_command import Next
-from ..node_state import DOWN as IS_DOWN, IN_PART, NOT_SERVING, availability, states_of
+from ..next_command import NUMBER, Next
+from ..node_state import DOWN as IS_DOWN, IN_PART, NOT_SERVING, availability, group_by_text, states_of
 from ..service_plan import ServicePlan, service_plans
 from ..sessions.spare_poolers import UNNAMED
-from .conditions import RESTARTING, STARTING, condition_lines, conditions_of, describe_service, is_only_starting
-from .instructions import STATUS, instructions, log_causes
+from ..ways_out import ABORT
+from .conditions import (
+    RESTARTING,
+    STARTING,
+    condition_lines,
+    conditions_of,
+    describe_service,
+    is_only_starting,
+    log_causes,
+)
 
 MUST_NOT_BE = (
     "timestamps-went-back",
@@ -55,6 +63,9 @@ _COLUMNS = {
     "UP": "up", "LOCK": "lock", "LAST RUN": "last_run", "DO": "do",
 }  # fmt: skip
 
+
+STATUS = "status.yml"
+TO_GIVE_UP = "To give up, and go back to where it was"
 
 CommandFor = Callable[[str], Optional[str]]
 """Gives the command to type for a ``do`` that names a playbook, and None for any other."""
@@ -140,6 +151,42 @@ def trouble(service: ServicePlan, now: dict, command_for: CommandFor) -> list:
     lines += [f"down since {min(held.values())}."] if held and service.down else []
     typed = [(one.purpose, command_for(one.do) or one.do) for one in instructions(now, after_failure=False)]
     return lines + [f"{purpose}, type: {command}" for purpose, command in typed]
+
+
+class Instruction(NamedTuple):
+    """What to type, and the beginning of the sentence that says when."""
+
+    purpose: str
+    do: str
+
+
+def _is_kubectl(command: str | None) -> bool:
+    return (command or "").startswith("kubectl ")
+
+
+def instructions(status: Mapping[str, Any], after_failure: bool) -> list[Instruction]:
+    """What to type for a service with this ``status``. The first is the one to try first."""
+    if status["start"]:
+        return [
+            Instruction(f"To start {nodes}" if _is_kubectl(command) else f"On the host of {nodes}", command)
+            for command, nodes in group_by_text(status["start"])
+        ]
+    purpose = "When that is fixed" if status["first"] or after_failure else "To go on"
+    if status["again"] and not status["first"]:
+        return [Instruction(purpose if after_failure else "Its last run has failed. To try again", status["again"])]
+    found = [Instruction(purpose, status["then"] or STATUS)]
+    return found + ([Instruction(_purpose_of(status["otherwise"]), status["otherwise"])] if status["otherwise"] else [])
+
+
+def _purpose_of(fallback: str) -> str:
+    if fallback.endswith(f"={NUMBER}"):
+        return (
+            f"If TimeLock is lost for good, find a {NUMBER} above every timestamp that it has issued (see 'TimeLock is"
+            " lost' in the runbook). Nothing can check it, and one that is too low corrupts the data. Then"
+        )
+    if fallback.startswith(f"{ABORT}.yml"):
+        return TO_GIVE_UP
+    return "If the cause cannot be fixed, go back to the old configuration. For that"
 
 
 def note_lines(services: Mapping) -> list:

@@ -11,7 +11,7 @@ from typing import Any, Mapping, NamedTuple
 from ...refusal import Refusal
 from ..node_state import SERVING, UNKNOWN, NodeState, abbreviate_names, describe_nodes, states_of
 from ..service_plan import ServicePlan
-from .instructions import log_causes
+from .conditions import log_causes
 
 Recorded = Mapping[str, Any]
 """What a service's coordinator has recorded; see verdict.recorded_results."""

@@ -31,11 +31,10 @@ from ..facts import (
 )
 from ..node_state import UNKNOWN, availability, states_of
 from ..service_plan import ServicePlan, service_plans
-from .conditions import describe_service
+from .conditions import describe_service, shortened
 from .downtime import downtime
+from .failed_services import Failed, ToType, last_screen, lines_of, plain_command_lines
 from .in_part import arrived_in_part, missing_nodes
-from .instructions import without_next_run
-from .last_screen import Failed, ToType, last_screen, lines_of, plain_command_lines
 from .status import CommandFor, no_command, status_of, trouble
 from .steadiness import check_stayed_up, seconds_watched
 
@@ -249,14 +248,15 @@ def _failed(plan: dict, service: ServicePlan, end: dict, voice: dict, now: Servi
     elif (end["failure"] or {}).get("step") in AFTER_THE_STEPS:
         result = f"It was {goal}, but the last reading does not show it as the run left it."
     else:
-        result = f"It is not {goal}{': the run has taken it back' if end['turned_back'] else ''}."
+        result = f"It is not {goal}{': the run has rolled it back' if end['turned_back'] else ''}."
     if down := downtime(service, end, now):
         result += f" {down[0].upper()}{down[1:]}."
     causes = [end["failure"]] if end["failure"] else [_told(one) for one in refusals[:1]]
     if "timelock_given_up" in voice and "timelock_failure" in voice:
         second = _told(voice["timelock_failure"])
-        why = "for the same cause." if second["found"] == causes[0]["found"] else f"too: {second['found']}"
-        causes.append({**second, "found": f"Taking it back has failed {why}"})
+        is_the_same = shortened(second["found"]) == shortened(causes[0]["found"])
+        why = "for the same cause." if is_the_same else f"too: {second['found']}"
+        causes.append({**second, "found": f"Rolling it back has failed {why}"})
     elif not causes and end["left"]:
         causes.append(_told({"code": "node-lost", "msg": f"{end['left']}."}))
     again = None if any(one["code"] in _NOT_FOR_THIS_SERVICE for one in causes) else playbook
@@ -307,14 +307,8 @@ def _given_up(voice: dict, end: dict) -> dict:
     told = {"failure": {"step": first["failure"]["step"], **_told(first["failure"])}, "ts": first["ts"]}
     if _has_ended_well(voice):
         return {**told, "left": "the run has rolled back", "turned_back": True}
-    why = f"in step '{end['failure']['step']}': {_without_run(end['failure'])}" if end["failure"] else "unfinished"
+    why = f"in step '{end['failure']['step']}': {end['failure']['msg']}" if end["failure"] else "unfinished"
     return {**told, "left": f"the rollback has failed too, {why.rstrip('.')}"}
-
-
-def _without_run(failure: Mapping) -> str:
-    """The message of a failure, without its guess at the next run."""
-    advice = failure["do"]
-    return failure["msg"].replace(advice, without_next_run(advice)).strip() if advice else failure["msg"]
 
 
 _MAY_ACCEPT = (
@@ -367,7 +361,7 @@ def _lines(service: ServicePlan, end: dict, now: ServicePlan | None, command_for
         words.append(down)
     lines.append(", ".join(words))
     if end["failure"]:
-        lines.append(f"{name}: in step '{end['failure']['step']}': {_without_run(end['failure'])}")
+        lines.append(f"{name}: in step '{end['failure']['step']}': {end['failure']['msg']}")
     if end["left"]:
         lines.append(f"{name}: {end['left']}.")
     if end["in_part"]:

@@ -26,12 +26,12 @@ _APPROVAL = "approval"
 DESCRIPTION = "Made by atlasdb.timelock.awx_workflow, which replaces its nodes."
 
 _COMPARED = ("limit", "extra_data", "all_parents_must_converge", "failure_nodes", "always_nodes")
-_AGAIN = "Run awx_workflow.yml with the plan that is agreed, then launch the workflow."
+_AGAIN = "Make the workflow anew from the plan that is agreed, then launch it."
 
 
 def read_plan(path: str) -> dict:
     """The plan in the file ``path``. Raises Refusal ``plan-stale`` where it has none that can be applied."""
-    do = "Run plan.yml with the same timelock_plan_file until it refuses nothing."
+    do = "Make a plan that refuses nothing, with the same timelock_plan_file."
     if os.path.exists(path):
         require_readable(path)
     try:
@@ -125,7 +125,7 @@ def require_usable(found: Mapping, settings: Mapping) -> None:
     name = settings["job_template"]
     if not found["templates"]:
         missing = f"The organization {settings['organization']} has no job template {name}."
-        raise Refusal("inventory-vars-invalid", missing, "Name a job template that runs migrate.yml.")
+        raise Refusal("inventory-vars-invalid", missing, "Name a job template that runs the migration.")
     template = found["templates"][0]
     needed = {"ask_limit_on_launch": True, "ask_variables_on_launch": True, "job_slice_count": 1}
     if _count(settings, "jobs_at_once") > 1:

@@ -100,7 +100,7 @@ def _way_on(service: Service) -> str | None:
         ways.append(_INVALIDATE_IT_AGAIN)
     elif not service.invalidated:
         ways.append("Fix the store, as its own refusal says.")
-    return " ".join([*ways, "Then run rename_namespace.yml again."])
+    return " ".join(ways) or None
 
 
 _INVALIDATE_IT_AGAIN = (

@@ -238,13 +238,10 @@ _ASK_IT = (
 )
 _BRING_IT_ABOVE = "It may have lost data. Bring it above that number: see 'TimeLock is lost' in the runbook."
 _AS_STATUS_SAYS = (
-    "Do not roll back from this state: nodes on TimeLock may be right, and the store wrong. Do first what status.yml"
-    " names."
+    "Do not roll back from this state: nodes on TimeLock may be right, and the store wrong. Fix first what the status"
+    " reports."
 )
-_GIVE_UP = (
-    "A migration of it began, and did not end. Run migrate.yml again, which ends it, or see 'No playbook can"
-    " run' in the runbook."
-)
+_GIVE_UP = "A migration of it began, and did not end. Finish it first, or give it up."
 _NO_COPY = "There is no copy of the configuration file that the node {} had before it was switched to TimeLock."
 _GIVE_IT_ONE = (
     "It stays held. When the others serve, give it a file like theirs, or take it out of the service's group: see 'Back"

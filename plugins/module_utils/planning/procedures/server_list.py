@@ -47,7 +47,7 @@ def check_on_timelock(service: Service, _course: Course) -> list:
         return []
     if service.record.unfinished:
         found = f"A run of another playbook began with the service {service.name}, and did not end."
-        return [Refusal("rename-not-migrated", found, "Run what status.yml names first.")]
+        return [Refusal("rename-not-migrated", found, "Finish that run first, or give it up.")]
     if service.embedded or not (service.invalidated or service.never_had_a_table):
         found = f"The service {service.name} is not on TimeLock: its store is {service.state}"
         found += f", and {', '.join(service.embedded)} not configured for it." if service.embedded else "."
@@ -67,14 +67,14 @@ def check_same_cluster(service: Service, _course: Course) -> list:
             "config-other-timelock",
             f"The node {node.name} uses {', '.join(used) or 'no server'}, and the new list has none of these.",
             "If the new list is the same cluster, keep one of these servers in timelock_server_urls: the run then"
-            " asks the servers whether they are one cluster. If it is another cluster, this playbook cannot move"
-            " the service: run reverse.yml with the old list, then migrate.yml with the new one.",
+            " asks the servers whether they are one cluster. If it is another cluster, a new list cannot move the"
+            " service: roll it back with the old list, then migrate it with the new one.",
         )
         for node, used in strange
     ]
 
 
-_MIGRATE = "Run migrate.yml, which writes the list into its nodes."
+_MIGRATE = "Migrate it: that writes the list into its nodes."
 
 CHECKS = (
     node_checks.check_no_node_serves_unseen,

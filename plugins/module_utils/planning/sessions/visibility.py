@@ -366,8 +366,8 @@ def are_recalled(service: Service) -> bool:
 
 _WITHOUT = "timelock_accept_unproven takes the reason for going without; a forgotten node may then go unnoticed."
 _IDENTIFY = (
-    "Fix what the plan says of {0}. Where --limit leaves it out, make a plan of all services (plan.yml with"
-    " timelock_plan_file), and apply that one. Or vouch for it, which proves nothing: for the group of the service that"
+    "Fix what the plan says of {0}. Where --limit leaves it out, make a plan of all services (timelock_plan_file), and"
+    " apply that one. Or vouch for it, which proves nothing: for the group of the service that"
     " is refused here, name the addresses of the nodes of {0} in timelock_kvs_known_clients, or accept it with"
     " timelock_accept_unproven."
 )

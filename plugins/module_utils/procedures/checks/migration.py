@@ -10,7 +10,7 @@ from collections.abc import Sequence
 
 from ...bound import ACTIVE, INVALIDATED
 from ...identity import later_identity
-from ...planning.ansible_errors import AGAIN, advice_for, become_silence
+from ...planning.ansible_errors import advice_for, become_silence
 from ...planning.checks import manual_migration
 from ...planning.checks.client_migration import require_done, require_told, said_since
 from ...planning.checks.numbers import behind, contradiction, of_left_namespace
@@ -68,7 +68,7 @@ def require_succeeded(nodes: Sequence[str], results: Sequence[Result]) -> None:
         raise Refusal(
             "node-lost",
             f"Only {len(results)} of {len(nodes)} nodes have answered in this step.",
-            "Find the missing node in Ansible's output above, make it reachable, then run the playbook again.",
+            "Find the missing node in Ansible's output above, and make it reachable.",
         )
     for node, result in zip(nodes, results):
         if failure := why_failed(node, result):
@@ -82,11 +82,11 @@ def why_failed(node: str, result: Result) -> Refusal | None:
     said = result.get("msg", "no reason given")
     if result.get("unreachable"):
         found = f"{node} does not answer: {become_silence(result) or said}."
-        return Refusal("node-lost", found, advice_for(result, AGAIN))
+        return Refusal("node-lost", found, advice_for(result))
     if not result.get("failed"):
         return None
     if result.get("code") not in CODES:
-        return Refusal("node-lost", f"{node} failed: {said}.", advice_for(result, AGAIN))
+        return Refusal("node-lost", f"{node} failed: {said}.", advice_for(result))
     is_named = result["found"].startswith((f"{node}: ", f"{node} cannot be ", f"{node} could not be "))
     return Refusal(result["code"], result["found"] if is_named else f"{node}: {result['found']}", result["do"])
 
@@ -223,4 +223,4 @@ def require_one_cluster(node: str, used: Sequence[str], timelock: Result) -> Non
     if not in_common(list(used), [one["url"] for one in timelock["nodes"] if one["leader_seen"] == leader]):
         found = f"The new list may be another cluster: of the servers that {node} uses ({', '.join(used)}), none is in"
         found += f" that list and names {leader} as the leader of its namespace."
-        raise Refusal("config-other-timelock", found, "Bring one of them into service, then run the playbook again.")
+        raise Refusal("config-other-timelock", found, "Bring one of them into service.")

@@ -83,7 +83,7 @@ def raise_to(plan: ServicePlan, bound: int, fresh: int, margin: str, raised: boo
 
 _STOP_FIRST = (
     "Find who still takes timestamps of the namespace, and stop that. The bound is not raised while nodes serve, so "
-    "stop every node of the service, then run reverse.yml again, which raises it and starts them."
+    "stop every node of the service. The next run raises it, and starts them."
 )
 
 
@@ -92,4 +92,4 @@ def require_use(node: str, store: Result, set_to: int) -> None:
     require_answer(store, "bound", "kvs-unreachable")
     if store["bound"] is None or int(store["bound"]) <= set_to:
         found = f"{node} serves, but it takes no timestamps from its store: the bound stays at {store['bound']}."
-        raise Refusal("node-unhealthy", found, "Read the node's log and fix the cause, then run reverse.yml again.")
+        raise Refusal("node-unhealthy", found, "Read the node's log and fix the cause.")

@@ -10,7 +10,6 @@ from collections.abc import Iterable, Sequence
 from itertools import zip_longest
 
 from ...planning.facts import WAS_PUT_BACK
-from ...planning.outputs.instructions import without_next_run
 from ...printable import printable
 from ...run.operation import Result, went_wrong
 from ..checks.migration import hook_undone
@@ -56,10 +55,6 @@ def _not_put_back(result: Result, stop: Result) -> str | None:
     if went_wrong(result):
         why = (result.get("found") or result.get("msg", "no reason given")).rstrip(".")
         # A node that still runs is held, and goes down later.
-        return (
-            f"{why}. {without_next_run(result['do']).rstrip('.')}"
-            if result.get("code") == "node-still-running"
-            else why
-        )
+        return f"{why}. {result['do'].rstrip('.')}" if result.get("code") == "node-still-running" else why
     left_out = result.get("skipped") and stop and not stop.get("skipped")
     return "the file that it had is not for TimeLock, so that it stays held" if left_out else None

@@ -354,7 +354,7 @@ class CassandraConnection:
             return Refusal(REJECTED, f"{self.where} answers with an error: {reason}.")
         do = None
         if isinstance(error, (Unavailable, Timeout)):
-            do = "Bring back the nodes of the cluster that do not answer, then run again."
+            do = "Bring back the nodes of the cluster that do not answer."
         if isinstance(error, Unavailable):
             found = f"{_level(error)} needs {error.required_replicas} replicas, and {error.alive_replicas} are alive"
         elif isinstance(error, Timeout):

@@ -158,7 +158,7 @@ class CassandraLogins:
                 "fence-login",
                 f"There is no login {login} any more.",
                 "It was there earlier in this run. Find out who dropped it, and create it again with its"
-                " password and rights. Then run the playbook again.",
+                " password and rights.",
             )
         return role
 
@@ -262,10 +262,7 @@ class CassandraLogins:
         try:
             return self._trial(login)
         except Refusal as refusal:
-            do = (
-                "For that test the run logs in with it. See that the password in the service's configuration is"
-                " right, and run the playbook again."
-            )
+            do = "For that test the run logs in with it. See that the password in the service's configuration is right."
             raise Refusal(
                 "fence-open", f"The run cannot test what the login {login} may still do: {refusal.found}", do
             ) from None

@@ -197,7 +197,7 @@ class CassandraRecord:
             except Refusal as refusal:
                 if refusal.code != "kvs-unreachable":
                     raise
-                problem = Refusal(refusal.code, refusal.found, "Run again when the store answers.")
+                problem = Refusal(refusal.code, refusal.found, "Wait until the store answers.")
             if time.monotonic() > deadline:
                 raise problem
             time.sleep(_PAUSE_SECONDS)

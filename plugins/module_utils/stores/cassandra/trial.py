@@ -58,7 +58,7 @@ class CassandraTrial:
             if time.monotonic() > deadline:
                 do = (
                     "Bring back the nodes that do not answer, or lower permissions_validity_in_ms and"
-                    " roles_validity_in_ms on all of them, and run again."
+                    " roles_validity_in_ms on all of them."
                 )
                 raise Refusal(
                     "fence-open", f"{FORGET_SECONDS} s after the login {self._login} lost its rights: {found}", do

@@ -28,7 +28,7 @@ _IGNORE_IT = (
     " timelock_ignore_sessions: {0}"
 )
 AWAIT_THE_LOCK = (
-    "Let it finish, or end it, then run again. No entry of timelock_ignore_sessions helps: the change of the table"
+    "Let it finish, or end it. No entry of timelock_ignore_sessions helps: the change of the table"
     " would wait for that lock."
 )
 

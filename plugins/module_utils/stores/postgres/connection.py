@@ -91,7 +91,7 @@ _ADVICE = {
     " max_connections.",
     "no more connections allowed": "End clients that nobody needs, or raise the pooler's max_client_conn.",
     "is not currently accepting connections": "Open the database with ALTER DATABASE ... ALLOW_CONNECTIONS true.",
-    "the database system is": "Wait until the server is up, then run the playbook again.",
+    "the database system is": "Wait until the server is up.",
     "server does not support SSL": f"Turn ssl on at the server, or correct sslmode or port in {_OVERRIDES}.",
     "SSL required": f"Set sslmode in {_OVERRIDES} to require, or to more.",
     "failed to resolve host|could not translate host name": "Make that name known to the controller, give hosts in"
@@ -269,7 +269,7 @@ class PostgresConnection:
                 raise Refusal(
                     "kvs-unreachable",
                     f"The connection to {self.where} was lost during a change; whether it was made is unknown.",
-                    "Start nothing. Run again when the database answers: the run reads the store, and goes on"
+                    "Start nothing. Wait until the database answers: the next run reads the store, and goes on"
                     " from there.",
                 )
             time.sleep(0.1)
@@ -363,7 +363,7 @@ class PostgresConnection:
         found = f"{self.where} answers with an error: {reason} ({error.sqlstate}{source})."
         awaits_promotion = on_standby and isinstance(error, errors.FeatureNotSupported)
         if awaits_promotion or (error.sqlstate or "").startswith(_PASSING):
-            return Refusal("kvs-unreachable", found, "Fix that on the database server, then run the playbook again.")
+            return Refusal("kvs-unreachable", found, "Fix that on the database server.")
         return Refusal(REJECTED, found, _FREE_SPACE if isinstance(error, errors.DiskFull) else None)
 
     def _told(self, reason: str) -> str:

@@ -259,7 +259,7 @@ class PostgresStore(Store):
         if before is not None and is_achieved(after):
             return Change(changed, before, after, self._standbys_that_have_it(confirmed=changed and not lost))
         if lost:
-            raise Refusal("kvs-unreachable", f"{lost.found} The change was not made.", "Run again.")
+            raise Refusal("kvs-unreachable", f"{lost.found} The change was not made.", "See that the store answers.")
         raise Refusal("bound-moved", f"The run changed the bound, but then read back something else: {after}.")
 
     def _record_key(self, place) -> str:

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import ast
 import re
 from pathlib import Path
 
@@ -54,3 +55,34 @@ def test_every_code_has_a_time_and_a_sentence(code):
 @pytest.mark.parametrize("code", sorted(code for code in CODES if not code.startswith("server-")))
 def test_every_code_is_met_by_a_test_against_real_parts(code):
     assert any(re.search(rf"(?<![a-z-]){code}(?![a-z-])", text) for text in REAL)
+
+
+ROOT = Path(__file__).parents[4]
+NAMES_A_RUN = re.compile(
+    rf"\b({'|'.join(path.stem for path in ROOT.glob('playbooks/*.yml'))})\.yml"
+    r"|\b([Rr]un|[Pp]lan) (the playbook |it )?again"
+)
+NO_ADVICE = (
+    "goes on or puts everything back", "status.yml says that the store", "status.yml says how to go on",
+    "status.yml reads them again",
+    "run server_list.yml when this run has ended", "repair.yml brings it there", ". repair.yml does the rest",
+    "migrate.yml does not need it", "run migrate.yml before it starts", "migrate.yml ends it",
+    "rehearse.yml measures it", "rehearse.yml does that", "another run has begun with it",
+    "server_list.yml brings the inventory", "migrate.yml takes it to TimeLock afterwards", "reverse.yml rolls it back",
+)  # fmt: skip
+"""The sentences that name a playbook, and belong to no refusal: notes, results, and the text of a hold."""
+
+
+def sentences_in(path: Path) -> list[str]:
+    """The texts of several words in a source file, but for its docstrings and commands."""
+    nodes = list(ast.walk(ast.parse(path.read_text(encoding="utf-8"))))
+    docstrings = {node.value for node in nodes if isinstance(node, ast.Expr)}
+    texts = [node.value for node in nodes if isinstance(node, ast.Constant) and node not in docstrings]
+    return [text for text in texts if isinstance(text, str) and re.search(r"\w\W? \w", text)]
+
+
+def test_no_advice_names_a_playbook_since_only_the_planner_knows_which_one_is_accepted():
+    folders = ("action", "filter", "module_utils", "plugin_utils")
+    texts = [text for one in folders for path in (ROOT / "plugins" / one).rglob("*.py") for text in sentences_in(path)]
+    assert CODES["node-lost"].do in texts
+    assert [text for text in texts if NAMES_A_RUN.search(text) and not any(one in text for one in NO_ADVICE)] == []

@@ -892,7 +892,7 @@ def test_a_service_whose_provider_has_gone_ahead_is_told_what_to_do_and_the_prov
     assert codes(planned) == []
     assert set(codes(planned, "users")) == {"config-remote-timestamps"}
     said = "stop users; fast-forward its namespace on TimeLock to at least the backup of orders (2000000)"
-    assert any(said in reason and "reverse.yml" in reason for reason in planned["reasons"])
+    assert any(said in reason and "Or roll" in reason for reason in planned["reasons"])
 
 
 @pytest.mark.parametrize(("version", "said"), [("0.902.9", True), ("0.903.0", False)])

@@ -337,7 +337,7 @@ def test_a_service_counts_as_put_back_only_when_every_node_is():
         "failed": True,
         "code": "node-still-running",
         "found": "Process 7 of a is alive.",
-        "do": "Wait, then run again.",
+        "do": "Wait.",
     }
     words = check("left", way="back", playbook="repair.yml", nodes=["a"], results=[ending])["words"]
     assert words == "put back, except a: Process 7 of a is alive. Wait"

@@ -55,7 +55,7 @@ def test_nodes_that_no_probe_has_seen_are_accepted_only_with_a_reason():
 def test_a_store_that_was_invalidated_by_hand_is_no_alarm_while_nobody_ever_used_timelock():
     service, planned = plan(fleets.invalidated())
     assert service["repair"] == "rest" and codes(service) == ["proof-missing", "timelock-behind-backup"]
-    assert "repair.yml" in service["refusals"][1]["do"]
+    assert "a repair does the rest" in service["refusals"][1]["do"]
     status = fleet_status(planned)
     assert status["alarming"] == []
     now = status["services"]["orders"]
@@ -238,9 +238,7 @@ def test_a_backup_in_the_wrong_place_amid_a_way_back_or_a_rename_is_brought_back
     service, _planned = plan(misplaced(record=begun), LISTED, "timelock", **settings)
     told = {one["code"]: one["do"] for one in service["refusals"]}
     assert not any("repair.yml" in note for note in service["notes"])
-    assert (
-        "repair.yml cannot move the backup" in told["bound-manual-backup"] and "by hand" in told["bound-manual-backup"]
-    )
+    assert "A repair cannot move the backup" in told["bound-manual-backup"] and "by hand" in told["bound-manual-backup"]
     mode = "leader" if way == "reverse" else "timelock"
     nodes = fleets.nodes(*[f"{mode} down seen"] * 3)
     planned = plan_fleet(nodes, {"orders": {**after, "record": begun}}, LISTED, fleets.settings(**settings))

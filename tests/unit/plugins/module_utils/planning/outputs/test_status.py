@@ -596,7 +596,7 @@ def test_nodes_on_another_list_of_one_timelock_are_refused_and_no_alarm(servers,
     planned = plan_fleet(members, {"orders": fleets.invalidated()}, FRESH, fleets.settings(servers=servers))
     told = fleet_status(planned)
     assert told["alarming"] == alarming and set(told["services"]["orders"]["codes"]) == {"config-other-timelock"}
-    assert any("run server_list.yml" in line for line in told["lines"]) == (not alarming)
+    assert any("see 'Another list of TimeLock'" in line for line in told["lines"]) == (not alarming)
 
 
 @pytest.mark.parametrize("asked", [{"namespaces": []}, {"namespaces": ["orders"], "fresh": {"orders": 5}}])

@@ -205,21 +205,18 @@ def test_a_node_that_has_its_embedded_file_again_amid_a_rename_gets_the_one_for_
     made = nodes("held", "held", "leader")
     made[2]["look"] = fleets.look(3, running=False)
     do = refusal(plan(made, record=BEGUN), "rename-not-migrated")["do"]
-    assert do == (
-        "Give orders-3 the file for TimeLock again, with the namespace orders, and do not start it. Then run "
-        "rename_namespace.yml again."
-    )
+    assert do == "Give orders-3 the file for TimeLock again, with the namespace orders, and do not start it."
     made[2]["look"] = fleets.look(3, "timelock", running=False)
     made[2]["look"]["probe"]["seen_before"] = True
     assert codes(plan(made, record=BEGUN)) == []
-    assert "migrate.yml first" in refusal(plan(nodes("timelock", "leader")), "rename-not-migrated")["do"]
+    assert "migrate it first" in refusal(plan(nodes("timelock", "leader")), "rename-not-migrated")["do"]
 
 
 def test_a_store_that_is_active_again_amid_a_rename_is_invalidated_again_and_it_goes_on():
     record = {**BEGUN, "numbers": {"bound": "2000000", "fresh": "2000500"}}
     older = fleets.store(bound=1_900_000)
     do = refusal(plan(nodes("held", "held", "held"), older, record), "rename-not-migrated")["do"]
-    assert "raise its bound, and invalidate it again" in do and do.endswith("Then run rename_namespace.yml again.")
+    assert "raise its bound, and invalidate it again" in do
     again = {**fleets.invalidated(), "backup": 1_900_000}
     assert codes(plan(nodes("held", "held", "held"), again, record)) == []
     fleet, _service = plan(nodes("timelock", "held", "held"), older, record, direction="migrate")
@@ -236,7 +233,7 @@ def test_a_timelock_that_was_lost_amid_a_rename_is_brought_above_all_and_the_ren
     do = refusal(planned, "rename-unfinished" if direction == "reverse" else "timelock-behind-backup")["do"]
     assert do.startswith("Stop every node of orders first")
     assert "bring the namespaces orders and shop, " in do
-    assert do.endswith("Then run rename_namespace.yml again, to shop.")
+    assert do.endswith("in the runbook for that number.")
     begun_anew = plan(made, known, record, BOTH, direction=direction, fresh={"orders": 5, "shop": 5}, **lost)
     assert "bring the namespaces orders and shop, " in " ".join(one["do"] for one in begun_anew[1]["refusals"])
     for node in made:
@@ -249,7 +246,7 @@ def test_a_timelock_that_was_lost_amid_a_rename_is_brought_above_all_and_the_ren
 
 def test_a_way_back_without_a_loss_is_told_only_to_end_the_rename():
     planned = plan(nodes(*MIGRATED), record=BEGUN, direction="reverse")
-    assert refusal(planned, "rename-unfinished")["do"].startswith("Run rename_namespace.yml again")
+    assert refusal(planned, "rename-unfinished")["do"].startswith("Finish that rename first")
 
 
 def test_nor_is_it_renamed_in_the_middle_of_its_way_back():

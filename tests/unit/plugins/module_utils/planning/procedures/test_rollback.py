@@ -80,11 +80,11 @@ def test_a_service_with_embedded_timestamps_has_nothing_to_take_back():
 def test_one_whose_migration_was_cut_short_before_that_is_told_how_its_nodes_come_up_again():
     (found,) = plan(nodes("held", "held"), {}, fleets.record(nodes=["orders-1", "orders-2"]))[1]["refusals"]
     assert found["code"] == "reverse-not-migrated"
-    assert "Run migrate.yml again" in found["do"] and "No playbook can run" in found["do"]
+    assert "Finish it first, or give it up." in found["do"]
     renaming = fleets.record(nodes=["orders-1", "orders-2"], direction="rename", rename_to="shop")
     refusals = plan(nodes("held", "held"), {}, renaming)[1]["refusals"]
     assert [one["code"] for one in refusals] == ["rename-unfinished", "reverse-not-migrated"]
-    assert not any("migrate.yml" in one["do"] for one in refusals)
+    assert not any("Finish it first" in one["do"] for one in refusals)
 
 
 @pytest.mark.parametrize(
@@ -224,7 +224,7 @@ def test_a_live_bound_under_a_node_on_timelock_is_refused():
 def test_without_a_way_back_on_record_nobody_is_told_to_stop_nodes_that_are_rightly_on_timelock():
     """Such as where somebody restored a backup of the store."""
     (found,) = plan(nodes("timelock", "timelock"), {})[1]["refusals"]
-    assert found["code"] == "config-mixed-active" and found["do"].endswith("Do first what status.yml names.")
+    assert found["code"] == "config-mixed-active" and found["do"].endswith("Fix first what the status reports.")
 
 
 @pytest.mark.parametrize("modes", [("leader", "timelock", "leader"), ("timelock",) * 3])

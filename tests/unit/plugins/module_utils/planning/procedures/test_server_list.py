@@ -9,8 +9,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks import timestamp_source_checks
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.instructions import instructions
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import status_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import instructions, status_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
@@ -50,7 +49,7 @@ def test_a_list_that_has_reached_only_some_nodes_is_finished_by_the_next_command
 
 def test_migrate_names_the_playbook():
     (refusal, *_others) = service(OLD, OLD, direction="migrate")["refusals"]
-    assert refusal["code"] == "config-other-timelock" and "run server_list.yml" in refusal["do"]
+    assert refusal["code"] == "config-other-timelock" and "see 'Another list of TimeLock'" in refusal["do"]
 
 
 @pytest.mark.parametrize(

@@ -6,15 +6,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Callable, List, NamedTuple
 
 from ...printable import printable
 from ..node_state import SERVING, UNKNOWN, abbreviate_names, availability, group_by_text, states_of
 from ..service_plan import ServicePlan
-from .conditions import describe_service
-from .instructions import STATUS, Instruction, instructions, log_causes, shortened, without_next_run
-from .status import status_of
+from .conditions import describe_service, log_causes, shortened
+from .status import STATUS, Instruction, instructions, status_of
 
 ToType = Callable[[str, str], List[str]]
 """Gives two lines for a playbook and a purpose: one that begins with the purpose, and the command."""
@@ -77,9 +76,9 @@ class Failed(NamedTuple):
         else:
             typed = instructions(status, after_failure=bool(failures))
         first = None if status["start"] else first
-        if first and first["code"] not in [one["code"] for one in failures]:
+        if first and first["code"] not in [one["code"] for one in failures] and first["found"] not in said:
             details.append(f"In the way ({first['code']}): {shortened(first['found'])}")
-        advice = without_next_run(first["do"] if first else failures[0]["do"] if failures else "")
+        advice = first["do"] if first else failures[0]["do"] if failures else ""
         details += [*([f"To do: {advice}"] if advice else []), *(f"Also: {need}" for need in needs)]
         headline = f"{name} is {state}." if state else f"It is not known whether {name} is up."
         is_unread = not is_up and all(one.state in (SERVING, UNKNOWN) for one in states.values())
@@ -96,6 +95,18 @@ def lines_of(failed: Failed, to_type: ToType) -> list[str]:
     return [printable(line) for line in lines]
 
 
+def _without_repetitions(failed: Sequence[Failed]) -> Iterator[Failed]:
+    """A cause, or advice, that several services share is spelt out for the first one."""
+    first_with: dict[str, str] = {}
+    for one in failed:
+        firsts = [first_with.setdefault(line, one.service) for line in one.details]
+        details = [
+            line if first == one.service else f"{line.partition(': ')[0]}: as for {first}."
+            for line, first in zip(one.details, firsts)
+        ]
+        yield one._replace(details=details)
+
+
 def last_screen(failed: Sequence[Failed], to_type: ToType) -> list[str]:
     """As many services as fit, those that are down first; and how many others there are."""
     waiting = [one for one in failed if not one.urgency]
@@ -104,7 +115,7 @@ def last_screen(failed: Sequence[Failed], to_type: ToType) -> list[str]:
         wrong, waiting = waiting[:1], waiting[1:]
     lines: list[str] = []
     shown = 0
-    for block in (lines_of(one, to_type) for one in wrong):
+    for block in (lines_of(one, to_type) for one in _without_repetitions(wrong)):
         if shown and len(lines) + len(block) > LINES - 2:
             break
         lines, shown = lines + block, shown + 1

@@ -1,0 +1,32 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The last screen on the services that have failed."""
+
+from __future__ import annotations
+
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.conditions import shortened
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.failed_services import (
+    Failed,
+    last_screen,
+    plain_command_lines,
+)
+
+
+def test_a_cause_that_services_share_is_spelt_out_once():
+    shared, advice = "Cause (timelock-unreachable): No server answers.", "To do: Check the addresses."
+    own = "Cause (node-lost): c-1 does not answer."
+    details = {"a": [shared, advice], "b": [shared, advice], "c": [own]}
+    failed = [Failed(name, f"{name} is down.", lines, [], 2) for name, lines in details.items()]
+    assert [line.strip() for line in last_screen(failed, plain_command_lines)] == [
+        *("a is down.", shared, advice),
+        *("b is down.", "Cause (timelock-unreachable): as for a.", "To do: as for a."),
+        *("c is down.", own),
+    ]
+
+
+def test_a_long_cause_is_cut_after_a_sentence_if_it_has_one():
+    sentence = f"{'x' * 150}."
+    assert shortened(sentence) == shortened(f"{sentence} {sentence}") == sentence
+    assert shortened("x" * 999) == f"{'x' * 240}..."
