@@ -127,9 +127,9 @@ def pytest_collection_modifyitems(config, items):
 
 
 def pytest_terminal_summary(terminalreporter):
-    """How often each outcome came, of the tests that record one."""
+    """How often each outcome came, of the tests that record one. A test's last one counts."""
     reports = [report for result in ("passed", "failed") for report in terminalreporter.stats.get(result, [])]
-    told = [(value, report.outcome) for report in reports for key, value in report.user_properties if key == "outcome"]
+    told = [(last, report.outcome) for report in reports if (last := dict(report.user_properties).get("outcome"))]
     for (outcome, result), count in Counter(told).most_common():
         terminalreporter.write_line(f"{count:4} {result}: {outcome}")
 

@@ -20,7 +20,7 @@ class Part(NamedTuple):
 
 PARTS = {
     "faults": Part("rarer faults and refusals of each procedure, on PostgreSQL", 52),
-    "draws": Part("a procedure, a fault and a moment, drawn a hundred times", 43, is_one_file=True),
+    "draws": Part("a procedure, a fault and a moment, drawn two hundred times", 73, is_one_file=True),
     "kills": Part("a run killed at each effect of each procedure", 30),
     "cassandra": Part("the procedures on Cassandra, its clusters and its other versions", 22),
     "hosts": Part("every service manager, faults of booted hosts, TimeLock's servers", 45),
