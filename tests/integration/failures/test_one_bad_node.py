@@ -160,11 +160,10 @@ def test_a_rollback_leaves_a_node_held_that_was_added_after_the_migration(lab, t
     with fleet(lab, tmp_path, 3, rate=2) as services:
         services.set(**QUICK)
         added = random.choice(services.nodes)
-        embedded = added.config_path.read_bytes(), added.runtime_path.read_bytes()
+        embedded = added.config_path.read_bytes()
         services.migrate()
-        for folder in {added.config_path.parent, added.runtime_path.parent}:
-            for note in folder.glob(".*.timelock-*"):
-                note.unlink()
+        for note in added.config_path.parent.glob(".*.timelock-*"):
+            note.unlink()
         added.stop()
         added.start()
         added.wait_healthy()
@@ -173,8 +172,7 @@ def test_a_rollback_leaves_a_node_held_that_was_added_after_the_migration(lab, t
 
         assert_costs_one_node(services, run, added, "leader")
         assert is_held(added) and "config-missing" in run.codes
-        added.config_path.write_bytes(embedded[0])
-        added.runtime_path.write_bytes(embedded[1])
+        added.config_path.write_bytes(embedded)
         added.config_path.with_name(f".{added.config_path.name}.timelock-held").unlink()
         start_alone(services, run, added)
         services.assert_as_before()
