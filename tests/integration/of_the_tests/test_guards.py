@@ -316,7 +316,10 @@ GUARDS = {
         "planning/procedures/server_list.py", "not in_common(used, named)", f"{PLAN}/procedures/test_server_list.py",
     ),
     "a_rename_stops_every_node": Guard(
-        "planning/procedures/rename.py", "stop=tuple(service.names)", f"{PLAN}/procedures/test_rename.py", "stop=()",
+        "planning/procedures/rename.py", "name not in _serving_renamed(service)", f"{PLAN}/procedures/test_rename.py",
+    ),
+    "but_those_that_serve_after_its_read_back": Guard(
+        "planning/procedures/rename.py", "if is_open(service)", f"{PLAN}/test_sides.py", "if True",
     ),
     "a_repair_takes_no_node_for_gone_without_a_word": Guard(
         "planning/checks/manual_migration.py", "if not names:", f"{PLAN}/checks/test_manual_migration.py", "if True:",

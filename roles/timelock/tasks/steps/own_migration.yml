@@ -95,6 +95,7 @@
 
     - name: Go on with the next node if that one has failed
       ansible.builtin.include_tasks: "steps/{{ timelock_step }}_failed.yml"
+      run_once: "{{ timelock_is_alone and not timelock_next_nodes }}"
       when: timelock_next_nodes is truthy
   rescue:
     - name: Note what went wrong

@@ -118,6 +118,7 @@ def test_one_node_answers_for_all_only_that_an_include_is_not_needed():
     assert len(asking) > 4
     for task in asking:
         needed = task["when"] if isinstance(task["when"], str) else task["when"][0]
+        needed = needed.removesuffix(" is truthy")
         unless = f"({needed})" if " " in needed else needed
         assert task["run_once"] == f"{{{{ timelock_is_alone and not {unless} }}}}"
         assert "ansible.builtin.include_tasks" in task
