@@ -81,7 +81,7 @@ def sides_so_far(given: Given) -> dict[str, str]:
     """Where each node may live, as far as the plan has read it and this run has proved it."""
     goal, sides = given.known.goal, {node: given.plan.sides.get(node, UNKNOWN) for node in given.known.nodes}
     for node, stop in given.by_node(given.stopped).items():
-        if any(proof["kind"] == "process" and proof["seen_before"] for proof in stop.get("proofs") or []):
+        if any(proof["kind"] == "process" and proof.get("seen_before") for proof in stop.get("proofs") or []):
             sides[node] = HELD
     for results in (given.configured, given.started):
         for node, result in given.by_node(results).items():
