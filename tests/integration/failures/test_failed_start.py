@@ -64,7 +64,7 @@ def test_in_one_wave_each_failed_start_ends_with_its_service_up_and_the_next_run
 
         assert not run.ok
         for service, (_migration, fault) in zip(services.services, cases, strict=True):
-            first, cause, left = _lines_of(run, service)
+            first, cause, left, *_in_part = _lines_of(run, service)
             assert (failed_starts.CAUSE in cause) == (fault != HANGS), run.tail
             if fault != AT_ONCE:
                 assert first.startswith("failed, and is up on 1 of 2 nodes"), run.tail
