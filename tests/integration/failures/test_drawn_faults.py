@@ -97,9 +97,13 @@ def assert_true(services: Fleet, run: Run, may_be_unread: str | None = None) -> 
         assert is_true or (words, node) == (UNREAD, may_be_unread), f"{node}: {words}, not {known[node]}{run.tail}"
 
 
-def printed(run: Run) -> list[str]:
-    """What a run or status.yml says to type first: a playbook, or the start commands of some nodes."""
+def printed(run: Run, way_out: str = "resume") -> list[str]:
+    """What a run or status.yml says to type: that ``way_out``, else its first playbook, or the start commands of nodes.
+
+    No drawn TimeLock is lost for good.
+    """
     commands = run.commands or re.findall(r"(?m)^\S+: .*, type: (.*)$", run.output)
+    commands = [one for one in commands if f"/{way_out}.yml " in one and "timelock_lost" not in one] or commands
     return commands[:1] if commands and commands[0].startswith("ansible-playbook") else commands
 
 
@@ -144,9 +148,11 @@ def status_after(services: Fleet, run: Run, lost: str | None) -> Run:
     return status
 
 
-def assert_two_commands_bring_all_up(services: Fleet, run: Run) -> None:
+def assert_two_commands_bring_all_up(services: Fleet, run: Run, draw: Draw) -> bool:
+    """Returns whether one of them was abort.yml."""
+    has_aborted = False
     for _command in range(2):
-        commands = printed(run)
+        commands = printed(run, draw.way_out)
         if not commands:
             break
         if not commands[0].startswith("ansible-playbook"):
@@ -157,11 +163,18 @@ def assert_two_commands_bring_all_up(services: Fleet, run: Run) -> None:
         all_serve(services.nodes, 3 if NOT_SERVING in map(truth, services.nodes) else 0)
         run = services.type(commands[0])
         assert not run.reasons, run.tail
+        has_aborted |= "/abort.yml " in commands[0]
     else:
         assert run.ok and not printed(run), run.tail
     assert all_serve(services.nodes, PATIENCE_SECONDS), run.tail
     services.await_more_timestamps(3)
     services.assert_clean()
+    if has_aborted:
+        was_on_timelock = PROCEDURES[draw.procedure].is_on_timelock
+        for node in services.nodes:
+            assert (node.mode() == "timelock") == was_on_timelock, run.tail
+            assert f"new-{node.service.name}" not in node.config_path.read_text(), run.tail
+    return has_aborted
 
 
 @pytest.mark.parametrize("draw", DRAWS)
@@ -175,7 +188,7 @@ def test_a_run_ends_with_the_truth_and_two_printed_commands_bring_every_node_up(
                 assert_true(services, last := run, lost)
                 if not run.ok:
                     status_after(services, run, lost)
-        assert_two_commands_bring_all_up(services, last)
+        assert_two_commands_bring_all_up(services, last, draw)
 
 
 @pytest.mark.long("draws")
@@ -207,5 +220,6 @@ def test_a_lasting_fault_of_one_node_costs_that_node_and_the_printed_command_sta
         if draw.seed >= FIRST + len(PLACES):
             services.assert_clean()
             return
-        assert_two_commands_bring_all_up(services, run)
-        assert not has_arrived or [other.process() for other in others] == before, "another node was restarted"
+        has_aborted = assert_two_commands_bring_all_up(services, run, draw)
+        are_untouched = [other.process() for other in others] == before
+        assert are_untouched or has_aborted or not has_arrived, "another node was restarted"

@@ -235,9 +235,14 @@ class Draw(NamedTuple):
         # The first node has most to do: it coordinates, and starts first.
         return cls(seed, procedure, chance.choice(faults), moment, 3, chance.choice((0, 0, 1, 2)))
 
+    @property
+    def way_out(self) -> str:
+        """What the operator types after the fault, if the run offers both."""
+        return random.Random(f"way out {self.seed}").choice(("resume", "abort"))
+
     def __str__(self) -> str:
         parts = self.seed, self.procedure, self.fault.__name__, self.moment, f"node{self.node + 1}of{self.nodes}"
-        return "-".join(map(str, parts)).replace(" ", "_")
+        return "-".join(map(str, (*parts, self.way_out))).replace(" ", "_")
 
     def write_inventory(self, services: Fleet) -> None:
         """The inventory with the procedure's options, and with what lets the fault be made."""
