@@ -14,7 +14,7 @@ from lab.kubernetes.cluster import as_list, until
 from lab.kubernetes.shape import CONFIG_MAP, DEPLOYMENT, PARALLEL, STATEFUL_SET, Shape
 from support.fence_logins import for_a_fence, old_may_log_in
 from support.fleet import ACTIVE, REVERSE_STEPS, STEPS, wait_for
-from support.kills import usual_effects
+from support.kills import kill_at, usual_effects
 from support.workloads import await_timestamps, cluster, lab, workloads
 
 __all__ = ["cluster", "lab"]
@@ -173,3 +173,14 @@ def test_runs_that_are_killed_at_each_effect_end_as_one_that_is_not_and_leave_no
             assert seen > set(moments)
             assert_done()
             assert workload.get(workload.unit)["spec"] == spec
+
+
+def test_a_workload_whose_run_was_killed_is_put_back_by_abort_and_migrated_by_resume(cluster, lab, tmp_path):
+    with workloads(cluster, lab, tmp_path, Shape(DEPLOYMENT)) as services:
+        kill_at(services, "migrate.yml", "end-fast_forward")
+        services.succeed("abort.yml")
+        services.assert_as_before()
+
+        kill_at(services, "migrate.yml", "end-invalidate")
+        services.succeed("resume.yml")
+        services.assert_migrated()
