@@ -11,13 +11,13 @@ from collections.abc import Iterable, Sequence
 
 from ..node.files.disk import FREE_SPACE
 from ..node.online import FREE_THE_PORT
-from ..planning.facts import HELD
+from ..planning.facts import HELD, RENAME
 from ..planning.sides import NOT_WRITABLE
-from ..planning.starts import UNKNOWN, Standing, Starts, decide_starts
+from ..planning.starts import EMBEDDED, UNKNOWN, Standing, Starts, decide_starts
 from ..refusal import Refusal
 from ..run.operation import Result, went_wrong
 from .checks.migration import proofs_of_nodes, require_succeeded, why_failed
-from .given import Given
+from .given import Given, Known
 
 _OF_ITS_OWN = (None, NOT_WRITABLE)
 """The codes of failures that concern one node's host or disk, and say nothing against its hold. None is no answer."""
@@ -42,6 +42,12 @@ def dropped(given: Given) -> dict[str, Result]:
         if node in plan.accounted_for and went_wrong(result) and result.get("code") in _OF_ITS_OWN:
             found.setdefault(node, result)
     return found
+
+
+def out_of_hand(given: Given) -> list[str]:
+    """The dropped nodes that have staged nothing. They may have obeyed an earlier run since the plan."""
+    staged = given.by_node(given.staged)
+    return [node for node in dropped(given) if node in given.plan.absent or went_wrong(staged[node])]
 
 
 def taking_part(given: Given, nodes: Iterable[str]) -> list[str]:
@@ -81,7 +87,8 @@ def sides_so_far(given: Given) -> dict[str, str]:
     """Where each node may live, as far as the plan has read it and this run has proved it."""
     goal, sides = given.known.goal, {node: given.plan.sides.get(node, UNKNOWN) for node in given.known.nodes}
     for node, stop in given.by_node(given.stopped).items():
-        if any(proof["kind"] == "process" and proof.get("seen_before") for proof in stop.get("proofs") or []):
+        is_gone = any(proof["kind"] == "process" and proof.get("seen_before") for proof in stop.get("proofs") or [])
+        if is_gone and node not in out_of_hand(given):
             sides[node] = HELD
     for results in (given.configured, given.started):
         for node, result in given.by_node(results).items():
@@ -125,10 +132,24 @@ def sides_to_record(given: Given, nodes: Iterable[str] = (), side: str = HELD, i
     ``is_open`` says that all proofs for a start at the goal have been taken.
     """
     known = given.known
-    sides = {**sides_so_far(given), **dict.fromkeys(nodes, side)}
+    sides = sides_so_far(given)
+    sides.update({node: known.goal for node in _with_file_for_goal(known) if sides[node] == HELD})
+    sides.update(dict.fromkeys(nodes, side))
     opened = known.goal if is_open or known.plan.is_open or given.read_back.nodes else None
     timeline = known.plan.identity.get("timeline")
     return {"sides": {"nodes": sides, "open": opened, "epoch": known.epoch, "timeline": timeline}}
+
+
+def _with_file_for_goal(known: Known) -> Sequence[str]:
+    """The nodes whose own file is for the goal. None of them is HELD on record, which would let the others go back.
+
+    It may have taken timestamps there, and a later run that cannot read it would not know. A rehearsal starts it.
+    """
+    plan = known.plan
+    if known.direction == RENAME:
+        return plan.renamed if (plan.record or {}).get("rename_to") == known.namespace else ()
+    read = [] if plan.embedded is None else [node for node in known.nodes if node not in plan.absent]
+    return [node for node in read if (node in (plan.embedded or ())) == (known.goal == EMBEDDED)]
 
 
 def leave_for_goal(given: Given, is_open: bool = False) -> Result:

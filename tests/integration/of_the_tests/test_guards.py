@@ -555,6 +555,12 @@ GUARDS = {
     "an_absent_node_is_accounted_for": Guard(
         "procedures/standing.py", "plan.only_back or node not in plan.accounted_for", STEPS,
     ),
+    "a_node_that_may_have_served_at_the_goal_is_not_held_on_record": Guard(
+        "procedures/standing.py", "in _with_file_for_goal(known)", f"{UNITS}/procedures/test_standing.py", "in ()",
+    ),
+    "none_is_put_back_beside_a_node_that_has_staged_nothing": Guard(
+        "procedures/standing.py", " or went_wrong(staged[node])", f"{UNITS}/procedures/test_standing.py", "",
+    ),
     "a_way_out_holds_only_for_what_it_was_chosen_for": Guard(
         "planning/fleet.py", 'plan["choice"] != settings["choices"].get(service.name)', f"{PLAN}/test_ways_out.py",
     ),

@@ -14,7 +14,7 @@ from ...planning.ansible_errors import advice_for, become_silence
 from ...planning.checks import manual_migration
 from ...planning.checks.client_migration import require_done, require_told, said_since
 from ...planning.checks.numbers import behind, contradiction, of_left_namespace
-from ...planning.facts import REFUSED, never_held_a_bound
+from ...planning.facts import GO_BACK, REFUSED, never_held_a_bound
 from ...planning.service_plan import ServicePlan
 from ...proofs import age
 from ...refusal import CODES, Refusal
@@ -214,7 +214,8 @@ def was_on_timelock(plan: ServicePlan) -> bool:
     """Whether an earlier run has put a node on TimeLock, of those that the plan has read."""
     read = len(plan.nodes) - len(plan.absent)
     embedded = plan.nodes if plan.embedded is None else plan.embedded
-    return (len(plan.nodes_to_stop) < read and not (plan.only_back or plan.turns)) or len(embedded) < read
+    spares_embedded_nodes = plan.todo == GO_BACK or plan.only_back or plan.turns
+    return (len(plan.nodes_to_stop) < read and not spares_embedded_nodes) or len(embedded) < read
 
 
 def require_one_cluster(node: str, used: Sequence[str], timelock: Result) -> None:

@@ -21,7 +21,7 @@ from ...run.operation import Result
 from ..checks.migration import number_of, was_on_timelock
 from ..given import Given
 from ..results import Decision, Lock
-from ..standing import sides_so_far, was_told
+from ..standing import out_of_hand, sides_so_far, was_told
 
 UNTOUCHED, PUT_BACK = "untouched", "back"
 IS_INVALIDATED, MAY_MIGRATE_ITSELF, HALF_RENAMED, HALF_ROLLED_BACK = "forward", "itself", "half_renamed", "as_left"
@@ -54,7 +54,7 @@ def decide(given: Given, store: Result, raised: Result) -> Decision:
         state = PUT_BACK if lock and not lock.document.get("unfinished") else UNTOUCHED
     else:
         state = decide_by_step(given.plan, lock, given.failure.step, direction)
-    if state == PUT_BACK and not _allow_the_origin(given, given.plan.absent):
+    if state == PUT_BACK and not _allow_the_origin(given, out_of_hand(given)):
         state = MAY_BE_ELSEWHERE
     return Decision(
         way=state,

@@ -1,0 +1,67 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What a run writes down of its nodes, and whom it puts back, where an earlier run has been at them."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.failure.decision import decide
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.given import Given
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.standing import sides_to_record
+
+NODES = ["a", "b"]
+HELD, OLD, ORDERS, SHOP = "held", "embedded", "timelock:orders", "timelock:shop"
+GONE, LOST, STAGED = {"proofs": [{"kind": "process", "seen_before": True}]}, {"unreachable": True}, {"changed": True}
+RENAMING = {"embedded": [], "record": {"rename_to": "shop"}}
+
+
+def given(direction, plan, **results):
+    plan = {"nodes": NODES, "nodes_to_stop": NODES, "modes": dict.fromkeys(NODES, HELD), "resuming": True, **plan}
+    known = {
+        "service": "orders", "run_id": "r2", "epoch": 2, "namespace": "shop" if direction == "rename" else "orders",
+        "left_namespace": "orders", "plan": plan, "kvs": {}, "timelock": {}, "accept_unproven": None,
+        "max_proof_age": 300.0, "margin": "100", "nodes": NODES, "playbook": "resume.yml", "direction": direction,
+        "window_limit": 0,
+    }  # fmt: skip
+    lock = {"epoch": 2, "document": {"unfinished": True, "direction": direction}}
+    return Given.of({"known": known, "lock": lock, "stopped": [GONE, GONE], **results})
+
+
+@pytest.mark.parametrize(
+    ("direction", "plan", "sides"),
+    [
+        ("rename", RENAMING, [HELD, HELD]),
+        ("rename", {**RENAMING, "renamed": ["a"]}, [SHOP, HELD]),
+        ("rename", {**RENAMING, "renamed": ["a"], "record": {"rename_to": "orders"}}, [HELD, HELD]),
+        ("migrate", {"embedded": NODES}, [HELD, HELD]),
+        ("migrate", {"embedded": ["b"]}, [ORDERS, HELD]),
+        ("migrate", {"embedded": NODES, "rehearsal": "whole"}, [OLD, OLD]),
+        ("reverse", {"embedded": ["a"]}, [OLD, HELD]),
+    ],
+)
+def test_a_node_whose_own_file_is_for_the_goal_stays_there_on_record_though_it_is_gone(direction, plan, sides):
+    assert list(sides_to_record(given(direction, plan))["sides"]["nodes"].values()) == sides
+
+
+@pytest.mark.parametrize(
+    ("side", "staged", "stopped", "way"),
+    [
+        (SHOP, LOST, LOST, "elsewhere"),
+        (SHOP, LOST, GONE, "elsewhere"),
+        (SHOP, STAGED, LOST, "back"),
+        (HELD, LOST, LOST, "back"),
+    ],
+)
+def test_none_is_put_back_beside_a_node_that_may_have_obeyed_the_earlier_run_since_the_plan(side, staged, stopped, way):
+    plan = {**RENAMING, "sides": dict.fromkeys(NODES, side), "accounted_for": NODES}
+    run = given("rename", plan, staged=[STAGED, staged], stopped=[GONE, stopped], failure={"step": "quiet_stop"})
+    assert decide(run, {}, {}).way == way
+
+
+@pytest.mark.parametrize(("embedded", "way"), [(NODES, "back"), (["a"], "reactivated")])
+def test_an_abort_takes_no_embedded_node_for_one_on_timelock_because_it_was_never_held(embedded, way):
+    plan = {"todo": "put back", "nodes_to_stop": ["a"], "embedded": embedded, "bound": 10}
+    store = {"state": "active", "code": None, "bound": 10, "record": {}}
+    assert decide(given("migrate", plan, stopped=[GONE, {}]), store, {}).way == way
