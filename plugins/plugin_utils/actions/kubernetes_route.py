@@ -44,7 +44,7 @@ class KubernetesRoute(Route):
     is_straight = False
 
     def __init__(self, namespaces: Sequence[str], viewpoint: Viewpoint) -> None:
-        self._namespaces, self._viewpoint, self._outside = namespaces, viewpoint, Route()
+        self._namespaces, self.viewpoint, self.outside = namespaces, viewpoint, Route()
         self._clusters: dict[str, _Cluster] = {}
         self._listeners = Listeners()
         self._carriers: list[threading.Thread] = []
@@ -61,12 +61,12 @@ class KubernetesRoute(Route):
     def beside(self, outside: Route) -> Route:
         """This route, with the route ``outside`` to each host that the cluster does not have."""
         other = copy.copy(self)
-        other._outside = outside
+        other.outside = outside
         return other
 
     def seen_from(self, viewpoint: Viewpoint | None) -> Route:
         other = copy.copy(self)
-        other._viewpoint = viewpoint or self._viewpoint._replace(namespace=None)
+        other.viewpoint = viewpoint or self.viewpoint._replace(namespace=None)
         return other
 
     def end_of(self, host: str, port: int) -> tuple[str, int]:
@@ -74,9 +74,9 @@ class KubernetesRoute(Route):
         with suppress(Obstacle):
             target = self._targets(host, port)[0]
             if not target.pod:
-                addresses = self._outside.addresses_of(target.host) if target.host != host else []
-                return self._outside.end_of(next(iter(addresses), target.host), target.port)
-        return self._listeners.end_of((self._viewpoint, host, port), partial(self._carry, host, port))
+                addresses = self.outside.addresses_of(target.host) if target.host != host else []
+                return self.outside.end_of(next(iter(addresses), target.host), target.port)
+        return self._listeners.end_of((self.viewpoint, host, port), partial(self._carry, host, port))
 
     def addresses_of(self, host: str) -> list[str]:
         with suppress(ValueError):
@@ -85,13 +85,13 @@ class KubernetesRoute(Route):
             found = self._cluster.names.addresses_of(host, self._home)
         except Obstacle:
             return []
-        return self._outside.addresses_of(found) if isinstance(found, str) else found
+        return self.outside.addresses_of(found) if isinstance(found, str) else found
 
     def hindrance(self, host: str, port: int) -> tuple[str, str] | None:
         try:
             target = self._targets(host, port)[0]
             if not target.pod:
-                return self._outside.hindrance(target.host, target.port)
+                return self.outside.hindrance(target.host, target.port)
             self._try(*self._forward(host, port))
         except Obstacle as obstacle:
             return f"{obstacle.found.rstrip('.')} ({INTO_KUBERNETES}).", obstacle.do
@@ -99,12 +99,12 @@ class KubernetesRoute(Route):
 
     @property
     def _cluster(self) -> _Cluster:
-        context = self._viewpoint.context
+        context = self.viewpoint.context
         api = KubectlProxy(context)
         return self._clusters.setdefault(context, _Cluster(api, ClusterNames(self._namespaces, api.list)))
 
     def _home(self) -> str | None:
-        namespace = self._viewpoint.namespace
+        namespace = self.viewpoint.namespace
         return self._own_namespace(*self._cluster.api.kubectl) if namespace == "" else namespace
 
     def _targets(self, host: str, port: int) -> list[Target]:

@@ -71,6 +71,8 @@ OF_A_STEP = {
     "list_report": WAITS["handover_record"],
     "as_before": WAITS["timestamp_info"],
     "rehearsal_report": WAITS["handover_record"],
+    "go_back": WAITS["handover_record"],
+    "back_report": WAITS["handover_record"],
     "give_up": WAITS["timestamp_invalidate"],
     "unlock": WAITS["handover_record"],
     "put_back": WAITS["timestamp_info"],

@@ -31,6 +31,8 @@ WHO = {"run": "r1", "service": "orders", "node": "orders-1", "step": "invalidate
 NOT_OF_A_PLAYBOOK = {"node_stage"}
 """client_config runs it, which is the effect."""
 OF_THE_CONTROLLER = {"handover_report"}
+WITHOUT_A_RUN = {"release_pods"}
+"""It tidies up before any plan, and so before there is a journal."""
 OF_OTHERS = {"handover_step", "node_call", "service_play"}
 """They run those with an effect, of which each writes its own lines."""
 OF_THE_SERVERS = {"timelock_server_lock", "timelock_server_record"}
@@ -42,7 +44,8 @@ def test_every_module_that_changes_anything_is_an_effect():
     files = {path.stem: path.read_text(encoding="utf-8") for path in folder.glob("[a-z]*.py")}
     says_so = re.compile(r"description: Nothing (is changed|changes)\b|atlasdb\.timelock\.attributes\.read_only")
     looking = {name for name, text in files.items() if says_so.search(text)}
-    assert {*files} - looking - NOT_OF_A_PLAYBOOK - OF_OTHERS - OF_THE_CONTROLLER - OF_THE_SERVERS == set(EFFECTS)
+    others = NOT_OF_A_PLAYBOOK | OF_OTHERS | OF_THE_CONTROLLER | OF_THE_SERVERS | WITHOUT_A_RUN
+    assert {*files} - looking - others == set(EFFECTS)
 
 
 @pytest.mark.parametrize(

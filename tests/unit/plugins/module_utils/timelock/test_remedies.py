@@ -25,7 +25,7 @@ def refused(timelock, namespace=None):
 @pytest.mark.parametrize("path", ["", "/timestamp-management/ping", "/fresh-timestamp"])
 def test_slow_servers_are_told_by_the_timeout_and_a_longer_one_helps(cluster, client, path):
     cluster.slow_down(path, 32.0)
-    assert refused(client(cluster.urls, deadline=30.0), "orders").do.startswith("Raise timelock_timeout,")
+    assert refused(client(cluster.urls, deadline=30.0), "orders").do.startswith("Raise timelock_timeout:")
     assert probe_cluster(client(cluster.urls, deadline=300.0), "orders")["leader"] == cluster.urls[0]
 
 
