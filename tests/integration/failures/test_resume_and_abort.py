@@ -98,7 +98,9 @@ def test_an_abort_that_is_killed_too_lets_a_login_in_undoes_a_rollback_and_a_lis
 
         services.write(change)
         services.migrate("--limit", f"!{fenced.name}")
-        paths = [path for node in services.nodes for path in (node.config_path, node.runtime_path) if path]
+        # A rename back writes the namespace out, where the file had it by default.
+        put_back = [node for node in services.nodes if node not in renaming.nodes]
+        paths = [path for node in put_back for path in (node.config_path, node.runtime_path) if path]
         files = {path: path.read_bytes() for path in paths}
         kill_at(services, "migrate.yml", "end-fast_forward", "--limit", fenced.name)
         assert not fence_logins.old_may_log_in(lab, fenced)
@@ -112,7 +114,7 @@ def test_an_abort_that_is_killed_too_lets_a_login_in_undoes_a_rollback_and_a_lis
         kill_at(services, "abort.yml", "begin-go_back", "--limit", fenced.name)
         run = services.play("abort.yml")
         assert run.ok and outcomes(services, run) == ["put back", "put back", "renamed", "put back"], run.tail
-        assert {path: path.read_bytes() for path in paths} == files
+        assert {path: path.read_bytes() for path in paths} == files and not namespaces(renaming)
         assert fence_logins.old_may_log_in(lab, fenced) and listing.nodes[1].process() == serving
         Fleet(lab, tmp_path / "embedded", [fenced]).assert_as_before()
         Fleet(lab, tmp_path / "moved", services.services[1:]).assert_migrated()
