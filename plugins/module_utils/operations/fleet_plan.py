@@ -223,7 +223,7 @@ def _look_at_timelock(params: dict) -> dict:
 
 def _is_lost(params: dict) -> bool:
     """Whether a rollback is to do without TimeLock. Its remaining servers may show that it is not lost."""
-    return any(choice_of(named["service"], params).highest_issued is not None for named in params["stores"])
+    return any(choice_of(node["service"], params).highest_issued is not None for node in params["nodes"])
 
 
 def _listed(params: dict, timelock: dict) -> list:

@@ -93,7 +93,7 @@ class Ownership:
         configuration or folder, or a connection to a port that the service was connected to, such as the store's.
         A supervisor may listen for the service.
         """
-        if not self._before.get("pids") or pid == 1 or self._names(pid) & (_SUPERVISORS | _FORWARDERS):
+        if not self._before.get("pids") or pid <= 1 or self._names(pid) & (_SUPERVISORS | _FORWARDERS):
             return False
         return pid in self.login or not any(map(self._resembles, self._family({pid})))
 
