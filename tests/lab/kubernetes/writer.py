@@ -22,6 +22,7 @@ class Writer:
     """The `writer` of a workload's shape, at work from now until `close`. `writes` counts what it has done."""
 
     def __init__(self, workload: Workload):
+        assert workload.shape.writer
         self.writes = 0
         self._workload, self._how = workload, workload.shape.writer
         self._changes: queue.Queue[tuple[float, str] | None] = queue.Queue()
@@ -33,7 +34,9 @@ class Writer:
                 [*command, '--output=jsonpath={.data}{"\\n"}'], env=os.environ | workload.cluster.environment(),
                 stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True,
             )  # fmt: skip
-        self._data = self._watch.stdout.readline()
+        assert self._watch.stdout
+        self._lines = self._watch.stdout
+        self._data = self._lines.readline()
         self._threads = [threading.Thread(target=work, daemon=True) for work in (self._listen, self._react)]
         for thread in self._threads:
             thread.start()
@@ -54,7 +57,7 @@ class Writer:
         self._watch.communicate()
 
     def _listen(self) -> None:
-        for data in self._watch.stdout:
+        for data in self._lines:
             if data != self._data:
                 self._data = data
                 self._changes.put((time.monotonic() + self._how.seconds, data))
@@ -80,6 +83,7 @@ class Writer:
         self._write("patch", self._workload.unit, "--patch-file=/dev/stdin", given=patch)
 
     def _write_back(self, data: str) -> None:
+        assert not isinstance(self._how, Restarts)
         if self.writes == self._how.times or self._workload.decoded(json.loads(data)) == self._workload.files:
             return
         configuration, *_others, workload = self._workload.manifests()

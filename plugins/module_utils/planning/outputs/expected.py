@@ -91,9 +91,9 @@ def expected_times(
     """
     moving = {name: plan for name, plan in services.items() if plan["todo"] in _ENDS}
     side_by_side = batches["at_once"] > 1
-    alone, assumed = {}, []
-    if side_by_side or len(batches["sizes"]) == len(moving):
-        alone, assumed = _estimates(moving, _earlier(reports), restarts, together, workloads or {})
+    is_apart = side_by_side or len(batches["sizes"]) == len(moving)
+    pods = workloads or {}
+    alone, assumed = _estimates(moving, _earlier(reports), restarts, together, pods) if is_apart else ({}, [])
     if not alone:
         return {"outage_seconds": {}, "run_seconds": None, "lines": []}
     waves = batches["sizes"] if side_by_side else [len(moving)]
