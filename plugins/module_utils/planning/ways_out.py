@@ -122,7 +122,9 @@ def _list_begun(service: Service) -> list[str] | None:
         return None
     if "new_list" in record.document:
         return in_order(record.get("new_list") or []) or None
-    told = [node.probe["epoch"].get("playbook") for node in service.read if 0 < node.obeyed_epoch == record.epoch]
+    obeying = [node for node in service.read if 0 < node.obeyed_epoch == record.epoch]
+    # 0.2.0 named no playbook there, and had no other one that holds a node of a finished service.
+    told = [node.probe["epoch"].get("playbook", SERVER_LIST if node.mode == HELD else None) for node in obeying]
     return in_order(list(service.request.servers)) if record.get("holder") and SERVER_LIST in told else None
 
 
