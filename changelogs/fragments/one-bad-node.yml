@@ -1,7 +1,7 @@
 ---
 minor_changes:
   - One bad node costs one node. If the first node fails, the next one is the first, and a migration or a rename is
-    taken back only if no node comes to serve. The printed command starts the mended node, and restarts no other.
+    rolled back only if no node comes to serve. The printed command starts the mended node, and restarts no other.
   - An unfinished run goes on without a node that cannot be reached or written to, if the record shows that this is
     safe, or else puts the others back. The record now says on which side each node may live.
   - A rollback goes on without a held node that cannot get its embedded file, or was added after the migration. That
