@@ -17,7 +17,7 @@ from .checks.manual_migration import needed_repair
 from .checks.node_checks import DOWN
 from .facts import EMBEDDED_MODES, HELD, MOVES, NEW_LIST, RENAME, REVERSE, ROLLING, WAS_PUT_BACK, Service
 from .service import plan_service
-from .ways_out import ABORT, RESUME, Choice, asking, choose
+from .ways_out import ABORT, RESUME, Choice, asking, choose, number_to_vouch_for
 
 NUMBER = "NUMBER"
 """Stands in a command for the number that only the operator can name for a lost TimeLock."""
@@ -124,14 +124,20 @@ def _only_stopped(service: Service, refusals: Sequence[Mapping[str, Any]]) -> li
 
 
 def _way_out(service: Service, way_out: str) -> Call | None:
-    choice = choose(way_out, service)
-    return Call(_for(service, f"{way_out}.yml"), choice) if choice else None
+    named = number_to_vouch_for(service)
+    choice = choose(way_out, service, named)
+    return Call(_for(service, f"{way_out}.yml") + _as_lost(named), choice) if choice else None
+
+
+def _as_lost(named: str | None) -> str:
+    """The options that say that TimeLock is lost, unless ``named`` is None."""
+    number = f" -e timelock_highest_issued={shlex.quote(named)}" if named else ""
+    return "" if named is None else f" -e timelock_lost=true{number}"
 
 
 def _rollback(service: Service, named: str | None = None) -> Call | None:
     """``named`` is given for a TimeLock that is lost: NUMBER, or empty where the record has what is needed."""
-    lost = "" if named is None else " -e timelock_lost=true"
-    lost += f" -e timelock_highest_issued={named}" if named else ""
+    lost = _as_lost(named)
     highest = str(LARGEST_BOUND) if named else named
     if not service.record.unfinished:
         return Call(_for(service, "reverse.yml") + lost, Choice(REVERSE, highest_issued=highest))

@@ -89,14 +89,29 @@ def _to_abort(service: Service, highest_issued: str | None) -> Choice | None:
 
 
 def _rollback(service: Service, highest_issued: str | None) -> Choice:
-    """It does without a TimeLock that is away if it began so, or if it is proved that no node was ever on it."""
-    is_away = service.timelock.refusals or service.namespace not in service.timelock.namespaces
-    if highest_issued is None and is_away:
-        if service.record.began == REVERSE and service.record.get("highest_issued"):
-            highest_issued = str(service.record.get("highest_issued"))
-        elif highest_known(service) is not None:
-            highest_issued = ""
+    """It does without a TimeLock that is away where nobody has to vouch for a number."""
+    if highest_issued is None and _is_away(service) and not number_to_vouch_for(service):
+        highest_issued = _number_on_record(service) or (None if highest_known(service) is None else "")
     return Choice(REVERSE, highest_issued=highest_issued)
+
+
+def number_to_vouch_for(service: Service) -> str | None:
+    """The number that a rollback began with for a lost TimeLock, if the operator must name it again.
+
+    TimeLock may have come back, issued more, and gone again. The record's word is enough only once the bound is live,
+    or where no node was ever on TimeLock.
+    """
+    is_proved = service.record.get("highest_proved") and len(service.embedded) == len(service.read)
+    return _number_on_record(service) if _is_away(service) and not (service.live or is_proved) else None
+
+
+def _number_on_record(service: Service) -> str | None:
+    number = service.record.get("highest_issued")
+    return str(number) if number and service.record.began == REVERSE else None
+
+
+def _is_away(service: Service) -> bool:
+    return bool(service.timelock.refusals) or service.namespace not in service.timelock.namespaces
 
 
 def _is_still_on_timelock(service: Service) -> bool:

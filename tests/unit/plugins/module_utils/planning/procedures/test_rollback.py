@@ -270,12 +270,40 @@ def test_no_service_goes_forward_from_the_middle_of_the_way_back_and_status_says
     assert (status["state"], status["do"]) == ("on the way back", "resume.yml --limit orders-1,orders-2,orders-3")
 
 
-def test_resume_takes_the_number_that_was_said_of_a_lost_timelock_unless_that_is_back():
-    store = {"orders": fleets.store(**MIGRATED, record={**BEGUN, "highest_issued": "9000000"})}
-    lost = {"refusals": [Refusal("timelock-unreachable", "No quorum.")], "namespaces": []}
-    for timelock, number in ((lost, "9000000"), ({"refusals": [], "namespaces": ["orders"]}, None)):
-        resumed = fleets.way_out(nodes("held", "held", "held"), store, timelock, way_out="resume")["services"]["orders"]
-        assert (resumed["todo"], resumed["highest_issued"]) == ("reverse", number)
+AWAY = {"refusals": [Refusal("timelock-unreachable", "No quorum.")], "namespaces": []}
+
+
+def way_out(store=MIGRATED, timelock=AWAY, proved=False, mode="held", way="resume", **settings):
+    found = fleets.store(**store, record={**BEGUN, "highest_issued": "9000000", "highest_proved": proved})
+    planned = fleets.way_out(nodes(mode, mode, mode), {"orders": found}, timelock, way_out=way, **settings)
+    return planned["services"]["orders"]
+
+
+@pytest.mark.parametrize("way", ["resume", "abort"])
+def test_the_number_that_was_said_of_a_lost_timelock_is_printed_and_must_be_typed_again(way):
+    """TimeLock may have come back, issued more, and gone again."""
+    refused, typed = way_out(way=way), way_out(way=way, highest_issued="9000000")
+    assert [one["code"] for one in refused["refusals"]] == ["timelock-unreachable"]
+    assert refused["next"]["do"].endswith(" -e timelock_lost=true -e timelock_highest_issued=9000000")
+    assert (typed["todo"], typed["highest_issued"]) == ("reverse", "9000000")
+
+
+@pytest.mark.parametrize(
+    ("state", "number"),
+    [
+        ({"store": GUARDED}, "9000000"),
+        ({"proved": True}, "9000000"),
+        ({"timelock": {"refusals": [], "namespaces": ["orders"]}}, None),
+    ],
+)
+def test_resume_needs_no_number_once_the_bound_is_live_the_number_is_proved_or_timelock_is_back(state, number):
+    resumed = way_out(**state)
+    assert (resumed["todo"], resumed["highest_issued"]) == ("reverse", number)
+    assert "timelock_lost" not in resumed["next"]["do"]
+
+
+def test_a_proved_number_does_not_hold_once_a_node_has_a_file_for_timelock():
+    assert way_out(proved=True, mode="timelock")["highest_issued"] is None
 
 
 @pytest.mark.parametrize(("fresh", "refused"), [(8_000_000, ["reverse-timelock-lost"]), (9_000_001, [])])
