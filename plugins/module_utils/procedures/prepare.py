@@ -13,6 +13,7 @@ from ..operations.timestamp_trial import timestamp_trial
 from ..planning.checks.client_migration import AUTOMATED
 from ..planning.facts import GO_BACK, MIGRATE, NEW_LIST, RENAME, REVERSE
 from ..planning.service_plan import ServicePlan
+from ..refusal import Refusal
 from ..run.operation import Result
 from ..stores.clients.sessions import HOSTS
 from ..stores.interface import INVALIDATE, LET_IN, OPEN, RESTORE, SHUT_OUT
@@ -55,12 +56,21 @@ def prepare(caller: Coordinator, given: Given) -> Intent:
     """Record the intent, try the store and TimeLock, and give the nodes their ``parts``."""
     known, intent = given.known, caller.begin(Intent())
     require_same_procedure(given.lock.document if given.lock else {}, known.direction)
+    _require_sides_as_planned(given)
     if given.plan.todo == GO_BACK:
         _prepare_to_go_back(caller, given, intent)
     else:
         (prepare_list if known.direction == NEW_LIST else _prepare_outage)(caller, given, intent)
     intent.parts = {node: _part_of(node, known)._asdict() for node in known.nodes}
     return intent
+
+
+def _require_sides_as_planned(given: Given) -> None:
+    """A run whose lock was taken over may have gone on after the plan, and started a node that was held on record."""
+    planned = (given.plan.record or {}).get("sides")
+    if planned and given.plan.accounted_for and given.lock and given.lock.document.get("sides") != planned:
+        found = f"The run that held {given.known.service} has gone on with it since the plan."
+        raise Refusal("plan-stale", found, "See that no run works on it.")
 
 
 def _prepare_to_go_back(caller: Coordinator, given: Given, intent: Intent) -> None:

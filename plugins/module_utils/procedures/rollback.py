@@ -83,7 +83,9 @@ def _read_back(caller: Coordinator, given: Given, found: Raised, was_raised: boo
     known = given.known
     found.store = timestamp_info(caller, kvs=known.kvs)
     checks.require_given_back(given.plan, found.store, found.set_to, (known.run_id, known.epoch))
-    return checks.raise_to(given.plan, found.store["bound"], int(found.given_out), known.margin, was_raised)
+    # A node that was lost at its stop may have been started on the live bound since.
+    plan = given.plan._replace(nodes_to_stop=taking_part(given, given.plan.nodes_to_stop))
+    return checks.raise_to(plan, found.store["bound"], int(found.given_out), known.margin, was_raised)
 
 
 def reverse_start_first(caller: Coordinator, given: Given) -> NodeProofs:

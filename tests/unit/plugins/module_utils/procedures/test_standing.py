@@ -6,10 +6,15 @@
 
 from __future__ import annotations
 
+from unittest.mock import Mock
+
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import prepare, rollback
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.failure.decision import decide
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.given import Given
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.results import Raised
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.standing import sides_to_record
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
 NODES = ["a", "b"]
 HELD, OLD, ORDERS, SHOP = "held", "embedded", "timelock:orders", "timelock:shop"
@@ -65,3 +70,21 @@ def test_an_abort_takes_no_embedded_node_for_one_on_timelock_because_it_was_neve
     plan = {"todo": "put back", "nodes_to_stop": ["a"], "embedded": embedded, "bound": 10}
     store = {"state": "active", "code": None, "bound": 10, "record": {}}
     assert decide(given("migrate", plan, stopped=[GONE, {}]), store, {}).way == way
+
+
+@pytest.mark.parametrize(("stopped", "raise_to"), [(GONE, 1100), (LOST, None)])
+def test_a_live_bound_is_not_raised_under_a_node_that_was_lost_at_its_stop(monkeypatch, stopped, raise_to):
+    store = {"guarded": True, "bound": 1010, "record": {"epoch": 2, "holder": {"run_id": "r2"}}}
+    monkeypatch.setattr(rollback, "timestamp_info", lambda *_caller, **_options: store)
+    plan = {"live": True, "embedded": NODES, "sides": dict.fromkeys(NODES, OLD), "accounted_for": NODES}
+    run = given("reverse", plan, staged=[STAGED, STAGED], stopped=[GONE, stopped])
+    assert rollback._read_back(None, run, Raised(set_to="1010", given_out="1000"), was_raised=False) == raise_to
+
+
+def test_a_run_does_not_rely_on_sides_that_the_run_before_has_changed_since_the_plan(monkeypatch):
+    monkeypatch.setattr(prepare, "_prepare_outage", lambda *_given: pytest.fail("It has written the stale sides."))
+    planned, now = ({"sides": {"nodes": {"a": HELD, "b": side}}} for side in (HELD, ORDERS))
+    plan = {"record": planned, "accounted_for": NODES}
+    with pytest.raises(Refusal) as refused:
+        prepare.prepare(Mock(), given("reverse", plan, lock={"epoch": 2, "document": now}))
+    assert refused.value.code == "plan-stale"
