@@ -20,7 +20,6 @@ from .failure.decision import PUT_BACK, decide_by_store, starts_at_origin
 from .given import Given
 from .results import Decision, Released
 from .rolling import require_all_back
-from .standing import sides_to_record
 
 
 def as_before(caller: Coordinator, given: Given) -> Decision:
@@ -35,9 +34,7 @@ def as_before(caller: Coordinator, given: Given) -> Decision:
             f" bound {store['bound']}."
         )
         raise Refusal("bound-moved", found)
-    nodes = starts_at_origin(given).now
-    update_record(caller, known, changes=sides_to_record(given, nodes, known.origin))
-    return Decision(way=PUT_BACK, nodes=nodes)
+    return Decision(way=PUT_BACK, nodes=starts_at_origin(given).now)
 
 
 def rehearsal_report(caller: Coordinator, given: Given) -> Released:

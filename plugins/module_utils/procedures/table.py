@@ -99,7 +99,7 @@ STEPS = {
     "node_by_node": Step("Restart one node after the other", "Node by node", (Task(rolling.turn),)),
     "list_report": Step("Report", "Report", (Task(rolling.list_report, _RECORD),)),
     "try_hold": Step("Try to start the held nodes", "Try the hold"),
-    "start_as_before": Step("Start the nodes as before", "Start as before", (Task(rehearsal.as_before, _RECORD),)),
+    "start_as_before": Step("Start the nodes as before", "Start as before", (Task(rehearsal.as_before),)),
     "rehearsal_report": Step("Report", "Report", (Task(rehearsal.rehearsal_report, _RECORD),)),
     "go_back": Step("Start the nodes as before", "Start as before", (Task(put_back.go_back, _RECORD),)),
     "back_report": Step("Report", "Report", (Task(put_back.back_report, _RECORD),)),

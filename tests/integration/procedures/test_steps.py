@@ -486,7 +486,6 @@ def without_the_second(run: Run, side: str) -> Run:
         ("automated", "let_migrate", "held", "timelock:orders"),
         ("rename", "rename_read_back", "held", "timelock:renamed"),
         ("reverse", "quiet_stop", "unknown", "embedded"),
-        ("rehearse", "as_before", "held", "embedded"),
     ],
 )
 def test_the_record_says_where_nodes_may_live_before_any_is_named_to_start(world, way, step, before, side):
