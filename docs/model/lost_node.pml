@@ -66,15 +66,18 @@ end:
 #define MAY_GO_BACK         ALLOWS(1 - goal)
 #endif
 
+/* sides_to_record: a node that was read with its own file for the goal keeps that side, though it is gone. */
+#define SO_FAR(n)           (side[n] == HELD && n != unread && file[n] == goal -> goal : side[n])
+
 /* An earlier release knows nothing of the sides on record. */
 inline note(to) {
-    each(n) { noted[n] = (is_earlier -> noted[n] : (n == absent || (to) == UNKNOWN -> side[n] : (to))) };
+    each(n) { noted[n] = (is_earlier -> noted[n] : (n == absent || (to) == UNKNOWN -> SO_FAR(n) : (to))) };
     is_current = !is_earlier;
     n = 0
 }
 
 proctype Run(byte me) {
-    byte n, absent, side[NODES];
+    byte n, absent, unread, side[NODES];
     bool is_earlier, is_untouched;
 
     /* The plan, the lock and the intent. Every node that is there obeys this run from now on. */
@@ -85,6 +88,7 @@ proctype Run(byte me) {
         :: else -> goto over                                            /* node-unreachable */
         fi;
         absent = lost;
+        unread = lost;
         if
         :: !unfinished -> goal = 1 - file[0]
         :: unfinished
@@ -159,7 +163,7 @@ put_back:
 over:
     atomic {
         each(n) { side[n] = 0 }
-        n = 0; absent = 0; is_earlier = false; is_untouched = false;
+        n = 0; absent = 0; unread = 0; is_earlier = false; is_untouched = false;
         if
         :: me < LOSSES -> run Run(me + 1)
         :: else
