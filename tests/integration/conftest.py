@@ -97,6 +97,8 @@ def pytest_addoption(parser):
 def pytest_configure(config):
     # A job in a shell's background ignores Ctrl-C, and so would the runs that tests interrupt.
     signal.signal(signal.SIGINT, signal.default_int_handler)
+    # Under nohup they would ignore a closed terminal too.
+    signal.signal(signal.SIGHUP, signal.SIG_DFL)
     config.addinivalue_line(
         "markers",
         "refuses(code, ...): a test that makes mistakes of these codes, and looks at the whole world before and after",

@@ -123,8 +123,8 @@ def _is_still_on_timelock(service: Service) -> bool:
 
 def _is_migrated(service: Service) -> bool:
     """Whether the service is on TimeLock. A rolling restart may have left a node held."""
-    is_there = service.invalidated and bool(service.read) and not service.embedded and not needed_repair(service)
-    return service.done or is_there
+    is_there = service.invalidated and bool(service.read) and not service.embedded
+    return (service.done or is_there) and not needed_repair(service)
 
 
 def _list_begun(service: Service) -> list[str] | None:
