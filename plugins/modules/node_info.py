@@ -160,7 +160,7 @@ cause:
   description:
     - Why the node does not serve, without secrets. Null if it serves, or is held and down with its ports free.
     - It has what was logged since a run last started the node. If no run did, it has the lines of the last hour.
-      Of a process that runs, and that its manager has not restarted, it has only that one's lines.
+      It has only the lines of the running process, unless its manager has restarted the service.
   returned: success
   type: dict
   version_added: 0.4.0

@@ -23,7 +23,7 @@ _OF_ITS_OWN = (None, NOT_WRITABLE)
 """The codes of failures that concern one node's host or disk, and say nothing against its hold. None is no answer."""
 
 _OF_ITS_FILES = ("config-changed", "config-missing")
-"""Of a held node they mean that its staged or kept file is damaged."""
+"""These codes mean that a held node's staged or kept file is damaged."""
 
 _DOES_NOT_SERVE = "node-unhealthy"
 """The code of a node that has its new file, and no old process. After any other failure nobody knows what runs."""
