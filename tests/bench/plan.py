@@ -22,7 +22,7 @@ from bench.table import Budget, budgets, machine
 from lab.lab import Lab, services_named
 from lab.layout import DEFAULT_VERSION
 from lab.service import Service
-from support.fleet import Fleet, Run, fleet, new_lab
+from support.fleets.fleet import Fleet, Run, fleet, new_lab
 
 TURN = "Hand over"
 VERDICT = "Evaluate how every service ended"

@@ -19,7 +19,7 @@ from typing import NamedTuple
 from bench.rounds import slow_down
 from bench.table import Budget, budgets, machine, tell
 from lab.lab import Lab
-from support.fleet import Fleet, fleet, new_lab
+from support.fleets.fleet import Fleet, fleet, new_lab
 
 AS_A_USER = {"PYTHONPATH": ""}
 NODES_PYTHON = {"ansible_python_interpreter": sys.executable}

@@ -18,7 +18,7 @@ from lab.checker import ServiceReport, check_folder
 from lab.lab import Lab
 from lab.layout import POSTGRES
 from lab.service import Node, Service
-from support.fleet import ACTIVE, CASSANDRA, STEPS, Fleet, Run, fleet, new_lab, wait_for
+from support.fleets.fleet import ACTIVE, CASSANDRA, STEPS, Fleet, Run, fleet, new_lab, wait_for
 
 SERVICES_A_LAB = {POSTGRES: 160, CASSANDRA: 30}
 """Then a new one is made: what its servers keep only grows, and a Cassandra of a lab has little memory for it."""

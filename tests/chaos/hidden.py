@@ -31,7 +31,7 @@ from chaos.faults import OfAService
 from chaos.schedules import OF_POSTGRES, Strike
 from lab.lab import Lab
 from lab.layout import POSTGRES
-from support.fleet import STEPS, fleet
+from support.fleets.fleet import STEPS, fleet
 
 KINDS = {
     "client_on_a_copy": STEPS[: STEPS.index("read_back") + 1],

@@ -22,7 +22,7 @@ from tools.checks.parts import PARTS
 
 # What the tests share lies in support/, and pytest imports a file without its folder.
 sys.path.insert(0, str(Path(__file__).parent))
-pytest.register_assert_rewrite("support.fleet", "support.store_contract", "support.workloads")
+pytest.register_assert_rewrite("support.fleets.fleet", "support.databases.store_contract", "support.fleets.workloads")
 
 LONGEST_FIRST = (
     "test_migrate_window",

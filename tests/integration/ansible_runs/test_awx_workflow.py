@@ -21,7 +21,8 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.
 )
 
 from lab import playbooks
-from support.awx_here import (
+from support.fleets.fleet import Run
+from support.machine.awx_here import (
     FAILED,
     NODES,
     NOT_RUN,
@@ -32,7 +33,6 @@ from support.awx_here import (
     collections_path,
     run_workflow,
 )
-from support.fleet import Run
 
 
 @pytest.fixture

@@ -13,7 +13,7 @@ import pytest
 import yaml
 
 from lab.service import Node, Service
-from support.fleet import Run, fleet, lab
+from support.fleets.fleet import Run, fleet, lab
 
 __all__ = ["lab"]
 

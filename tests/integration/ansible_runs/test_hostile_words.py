@@ -16,8 +16,8 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.kvs_se
 from psycopg import sql
 
 from lab import ports
+from support.databases.stores import opened, refused
 from support.node_parts.host import Host
-from support.stores import opened, refused
 
 __all__ = ["opened"]
 

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import yaml
 
-from support.fleet import Run
+from support.fleets.fleet import Run
 
 PLUGINS = Path(__file__).parent / "side_by_side"
 

@@ -18,8 +18,8 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.run import journa
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.holder import holder_gone
 
 from lab import playbooks
-from support.awx_here import extra_variables
-from support.fleet import Fleet, Run, fleet, lab, wait_for
+from support.fleets.fleet import Fleet, Run, fleet, lab, wait_for
+from support.machine.awx_here import extra_variables
 
 __all__ = ["lab"]
 

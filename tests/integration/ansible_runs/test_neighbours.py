@@ -14,8 +14,8 @@ from types import SimpleNamespace
 import pytest
 import yaml
 
-from support.fleet import Fleet, fleet, lab
-from support.kills import kill_at
+from support.faults.kills import kill_at
+from support.fleets.fleet import Fleet, fleet, lab
 
 __all__ = ["lab"]
 

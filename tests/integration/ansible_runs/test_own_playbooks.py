@@ -9,7 +9,7 @@ from __future__ import annotations
 import pytest
 import yaml
 
-from support.fleet import fleet, lab
+from support.fleets.fleet import fleet, lab
 
 __all__ = ["lab"]
 

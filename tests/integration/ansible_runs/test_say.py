@@ -13,7 +13,7 @@ import pytest
 import yaml
 
 from lab import playbooks
-from support.awx_here import collections_path
+from support.machine.awx_here import collections_path
 
 LINES = ['orders  "embedded", migrate', "", "users   \x1b[2J"]
 SHOWN = 'orders  "embedded", migrate\n\nusers   \\x1b[2J\n'

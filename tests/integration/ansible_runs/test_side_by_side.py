@@ -15,7 +15,7 @@ from types import SimpleNamespace
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.expected import format_duration
 
-from support.fleet import Fleet, Run, fleet, lab, wait_for
+from support.fleets.fleet import Fleet, Run, fleet, lab, wait_for
 
 __all__ = ["lab"]
 

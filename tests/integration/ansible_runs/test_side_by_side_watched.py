@@ -18,8 +18,8 @@ import pytest
 import yaml
 
 from lab import controller_python, playbooks
-from support.awx_here import collections_path
-from support.fleet import Fleet, fleet, lab
+from support.fleets.fleet import Fleet, fleet, lab
+from support.machine.awx_here import collections_path
 
 __all__ = ["lab"]
 

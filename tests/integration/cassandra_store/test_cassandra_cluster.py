@@ -23,9 +23,9 @@ from cassandra import ConsistencyLevel, OperationTimedOut
 
 from lab import processes
 from lab.cassandra.cluster import SUPERUSER, Cassandra
-from support import cassandra_here
-from support.fleet import wait_for
-from support.stores import opened, refused
+from support.databases.stores import opened, refused
+from support.fleets.fleet import wait_for
+from support.machine import cassandra_here
 
 __all__ = ["opened"]
 

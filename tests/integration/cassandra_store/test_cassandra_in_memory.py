@@ -33,8 +33,8 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import FateUnknown
 
-from support.store_contract import Contract, V, W, take
-from support.stores import opened, refused
+from support.databases.store_contract import Contract, V, W, take
+from support.databases.stores import opened, refused
 
 __all__ = ["opened"]
 

@@ -51,9 +51,10 @@ from cassandra.query import SimpleStatement
 from lab import ports
 from lab.cassandra import distribution
 from lab.cassandra.cluster import Cassandra
-from support import cassandra_here, documented_rights, documented_statements, store_contract
-from support.store_contract import HOLDER, Contract, at_once
-from support.stores import opened, refused
+from support.databases import documented_rights, documented_statements, store_contract
+from support.databases.store_contract import HOLDER, Contract, at_once
+from support.databases.stores import opened, refused
+from support.machine import cassandra_here
 
 __all__ = ["opened"]
 

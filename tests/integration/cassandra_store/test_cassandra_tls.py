@@ -21,7 +21,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening im
 
 from lab.cassandra import certificates
 from lab.cassandra.cluster import Cassandra
-from support import cassandra_here
+from support.machine import cassandra_here
 
 KEYSPACE = "orders"
 

@@ -18,8 +18,8 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import sta
 
 from lab.by_hand_cassandra import CassandraByHand, encode
 from lab.cassandra.cluster import Cassandra
-from support import cassandra_here
-from support.module_calls import ansible, call
+from support.fleets.module_calls import ansible, call
+from support.machine import cassandra_here
 
 __all__ = ["ansible"]
 

@@ -9,7 +9,7 @@ import pytest
 
 from chaos import batches, hidden, schedules
 from chaos.faults import OfAService, OfTheFleet
-from support.fleet import STEPS, lab
+from support.fleets.fleet import STEPS, lab
 
 __all__ = ["lab"]
 

@@ -17,8 +17,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.names import is_hold
 
 from lab.service import Node
-from support import mounts
-from support.drawn_faults import (
+from support.faults.drawn_faults import (
     OF_THE_CONNECTION,
     OF_THE_DISK,
     PLACES,
@@ -28,7 +27,8 @@ from support.drawn_faults import (
     controller_is_killed,
     disk_is_full,
 )
-from support.fleet import PATIENCE_SECONDS, Fleet, Run, fleet, lab, wait_for
+from support.fleets.fleet import PATIENCE_SECONDS, Fleet, Run, fleet, lab, wait_for
+from support.machine import mounts
 
 __all__ = ["lab"]
 

@@ -13,8 +13,8 @@ import pytest
 
 from lab.callback.breakpoints import moment_of
 from postgres.test_publications import Publisher
-from support import failed_starts
-from support.fleet import ACTIVE, STEPS, Fleet, Run, fleet, lab, seconds_by, wait_for
+from support.faults import failed_starts
+from support.fleets.fleet import ACTIVE, STEPS, Fleet, Run, fleet, lab, seconds_by, wait_for
 
 __all__ = ["lab"]
 

@@ -15,9 +15,9 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import table as steps
 
 from lab import by_hand
-from support import failed_starts
-from support.fleet import ACTIVE, EACH_STORE, INVALIDATED, POSTGRES, fleet, lab, seconds_by, wait_for
-from support.kills import kill_past, usual_effects
+from support.faults import failed_starts
+from support.faults.kills import kill_past, usual_effects
+from support.fleets.fleet import ACTIVE, EACH_STORE, INVALIDATED, POSTGRES, fleet, lab, seconds_by, wait_for
 
 __all__ = ["lab"]
 

@@ -14,8 +14,8 @@ import pytest
 
 from lab.callback.breakpoints import moment_of
 from procedures.test_wide_service import AWAIT, ONE_FORK, PATIENT, TELL, Gate
-from support import mounts
-from support.fleet import Fleet, Run, fleet, lab, wait_for
+from support.fleets.fleet import Fleet, Run, fleet, lab, wait_for
+from support.machine import mounts
 
 __all__ = ["lab"]
 

@@ -13,7 +13,7 @@ import pytest
 
 from lab.callback.breakpoints import moment_of
 from lab.service import Node
-from support.fleet import fleet, lab
+from support.fleets.fleet import fleet, lab
 
 __all__ = ["lab"]
 

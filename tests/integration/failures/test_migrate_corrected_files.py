@@ -9,7 +9,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from support.fleet import fleet, lab
+from support.fleets.fleet import fleet, lab
 
 __all__ = ["lab"]
 

@@ -16,8 +16,10 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal impor
 from lab import processes
 from lab.layout import POSTGRES
 from lab.service import Node, Service
-from support import kills
-from support.fleet import (
+from support.faults import kills
+from support.faults.kills import kill_at, kill_before, kill_past, moments_of, rare_effects, usual_effects
+from support.faults.lost_answers import lost_invalidations
+from support.fleets.fleet import (
     ACTIVE,
     INVALIDATED,
     KEPT,
@@ -30,9 +32,7 @@ from support.fleet import (
     lab,
     wait_for,
 )
-from support.kills import kill_at, kill_before, kill_past, moments_of, rare_effects, usual_effects
-from support.lost_answers import lost_invalidations
-from support.marked import marked
+from support.of_the_tests.marked import marked
 
 __all__ = ["lab"]
 

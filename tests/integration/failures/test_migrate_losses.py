@@ -13,7 +13,7 @@ from types import SimpleNamespace
 import pytest
 
 from lab import by_hand
-from support.fleet import ACTIVE, INVALIDATED, Fleet, but_questions, fleet, lab
+from support.fleets.fleet import ACTIVE, INVALIDATED, Fleet, but_questions, fleet, lab
 
 __all__ = ["lab"]
 

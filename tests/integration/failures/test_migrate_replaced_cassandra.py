@@ -14,8 +14,8 @@ from types import SimpleNamespace
 import pytest
 
 from lab.cassandra.cluster import Cassandra
-from support import cassandra_here
-from support.fleet import ACTIVE, CASSANDRA, Fleet, fleet, lab
+from support.fleets.fleet import ACTIVE, CASSANDRA, Fleet, fleet, lab
+from support.machine import cassandra_here
 
 __all__ = ["lab"]
 

@@ -12,7 +12,7 @@ import shlex
 import pytest
 
 from nodes.test_node_restarts import shell
-from support.fleet import fleet, lab
+from support.fleets.fleet import fleet, lab
 
 __all__ = ["lab"]
 

@@ -11,8 +11,8 @@ from types import SimpleNamespace
 import pytest
 
 from lab.postgres import Postgres
-from support.fleet import INVALIDATED, Fleet, fleet, lab
-from support.mistakes import copy_of
+from support.faults.mistakes import copy_of
+from support.fleets.fleet import INVALIDATED, Fleet, fleet, lab
 
 __all__ = ["lab"]
 

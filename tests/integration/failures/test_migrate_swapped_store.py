@@ -16,7 +16,7 @@ import pytest
 
 from lab import by_hand
 from lab.lab import Lab
-from support.fleet import ACTIVE, INVALIDATED, STEPS, fleet, lab, wait_for
+from support.fleets.fleet import ACTIVE, INVALIDATED, STEPS, fleet, lab, wait_for
 
 __all__ = ["lab"]
 

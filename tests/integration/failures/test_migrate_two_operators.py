@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from lab import processes
-from support.fleet import Fleet, fleet, lab, wait_for
+from support.fleets.fleet import Fleet, fleet, lab, wait_for
 
 __all__ = ["lab"]
 

@@ -15,9 +15,9 @@ import pytest
 
 from lab.layout import POSTGRES
 from lab.service import Node
-from support.fleet import ACTIVE, CASSANDRA, INVALIDATED, fleet, lab
-from support.mounts import MAY_MOUNT, disk_of_its_own
-from support.window_faults import BLOCKED, IN_CASSANDRA, LEFT_HELD, MIGRATED, NODES, PUT_BACK, Faults, behind_ssh
+from support.faults.window_faults import BLOCKED, IN_CASSANDRA, LEFT_HELD, MIGRATED, NODES, PUT_BACK, Faults, behind_ssh
+from support.fleets.fleet import ACTIVE, CASSANDRA, INVALIDATED, fleet, lab
+from support.machine.mounts import MAY_MOUNT, disk_of_its_own
 
 __all__ = ["lab"]
 

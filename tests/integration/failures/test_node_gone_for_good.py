@@ -12,8 +12,8 @@ import pytest
 
 from lab.callback.breakpoints import moment_of
 from lab.service import Node, Service
-from support.fleet import ACTIVE, INVALIDATED, Fleet, fleet, lab, new_lab
-from support.window_faults import behind_ssh
+from support.faults.window_faults import behind_ssh
+from support.fleets.fleet import ACTIVE, INVALIDATED, Fleet, fleet, lab, new_lab
 
 __all__ = ["lab"]
 

@@ -13,12 +13,12 @@ import threading
 import pytest
 
 from lab.service import Node
-from support import failed_starts
-from support.fleet import ACTIVE, Fleet, Run, fleet, lab
-from support.kills import kill_at
-from support.mounts import MAY_MOUNT, disk_of_its_own, filled
-from support.timelock_proxy import proxies
-from support.window_faults import behind_ssh
+from support.faults import failed_starts
+from support.faults.kills import kill_at
+from support.faults.timelock_proxy import proxies
+from support.faults.window_faults import behind_ssh
+from support.fleets.fleet import ACTIVE, Fleet, Run, fleet, lab
+from support.machine.mounts import MAY_MOUNT, disk_of_its_own, filled
 
 __all__ = ["lab"]
 

@@ -9,7 +9,7 @@ import pytest
 
 from races.locks import LOCKED, race, tally
 from races.stores import opened
-from support.fleet import STORES
+from support.fleets.fleet import STORES
 
 COUNT = 60
 

@@ -18,8 +18,8 @@ import yaml
 
 from bench import ssh
 from lab import playbooks, ports
-from support import mounts
-from support.fleet import PATIENCE_SECONDS, Run, fleet, lab
+from support.fleets.fleet import PATIENCE_SECONDS, Run, fleet, lab
+from support.machine import mounts
 
 __all__ = ["lab"]
 

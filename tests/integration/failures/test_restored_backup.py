@@ -14,8 +14,8 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import
 from lab import by_hand
 from lab.by_hand_cassandra import TS, encode
 from lab.service import Service
-from support.fleet import CASSANDRA, EACH_STORE, Fleet, fleet, lab
-from support.module_calls import call
+from support.fleets.fleet import CASSANDRA, EACH_STORE, Fleet, fleet, lab
+from support.fleets.module_calls import call
 
 __all__ = ["lab"]
 

@@ -13,10 +13,10 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table 
 
 from lab.callback.breakpoints import moment_of
 from lab.service import Service
-from support import fence_logins
-from support.drawn_faults import PROCEDURES
-from support.fleet import Fleet, Run, fleet, lab
-from support.kills import kill_at, moments_of
+from support.databases import fence_logins
+from support.faults.drawn_faults import PROCEDURES
+from support.faults.kills import kill_at, moments_of
+from support.fleets.fleet import Fleet, Run, fleet, lab
 
 __all__ = ["lab"]
 

@@ -12,11 +12,12 @@ from pathlib import Path
 import pytest
 
 from lab.kubernetes.shape import RECREATE, Shape
-from support import cassandra_here, fence_logins
-from support.cluster_only import CassandraInPods, WaitingPod, inside
-from support.fleet import CASSANDRA
-from support.thrift_session import ThriftSession
-from support.workloads import cluster, workloads
+from support.databases import fence_logins
+from support.databases.thrift_session import ThriftSession
+from support.fleets.cluster_only import CassandraInPods, WaitingPod, inside
+from support.fleets.fleet import CASSANDRA
+from support.fleets.workloads import cluster, workloads
+from support.machine import cassandra_here
 
 __all__ = ["cluster", "inside"]
 

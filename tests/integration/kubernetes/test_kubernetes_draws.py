@@ -12,9 +12,9 @@ import pytest
 
 from lab.kubernetes.shape import Shape, WritesBack
 from lab.kubernetes.workload import Workload
-from support.drawn_shapes import shape_of
-from support.fleet import Run
-from support.workloads import Workloads, cluster, lab, workloads
+from support.fleets.drawn_shapes import shape_of
+from support.fleets.fleet import Run
+from support.fleets.workloads import Workloads, cluster, lab, workloads
 
 __all__ = ["cluster", "lab"]
 

@@ -12,10 +12,10 @@ import pytest
 
 from lab.kubernetes.cluster import as_list, until
 from lab.kubernetes.shape import CONFIG_MAP, DEPLOYMENT, PARALLEL, STATEFUL_SET, Shape
-from support.fence_logins import for_a_fence, old_may_log_in
-from support.fleet import ACTIVE, REVERSE_STEPS, STEPS, wait_for
-from support.kills import kill_at, usual_effects
-from support.workloads import await_timestamps, cluster, lab, workloads
+from support.databases.fence_logins import for_a_fence, old_may_log_in
+from support.faults.kills import kill_at, usual_effects
+from support.fleets.fleet import ACTIVE, REVERSE_STEPS, STEPS, wait_for
+from support.fleets.workloads import await_timestamps, cluster, lab, workloads
 
 __all__ = ["cluster", "lab"]
 

@@ -10,7 +10,7 @@ import pytest
 from lab.kubernetes.machine import ADDRESS
 from lab.kubernetes.pod import CONF
 from lab.kubernetes.shape import Shape
-from support.workloads import cluster, lab, workloads
+from support.fleets.workloads import cluster, lab, workloads
 
 __all__ = ["cluster", "lab"]
 

@@ -18,8 +18,8 @@ from lab.kubernetes.pod import INSTALL
 from lab.kubernetes.shape import DEPLOYMENT, SECRET, STATEFUL_SET, Shape
 from lab.lab import services_named
 from lab.layout import DEFAULT_VERSION
-from support.fleet import of_services
-from support.workloads import cluster, lab, new_name, workloads
+from support.fleets.fleet import of_services
+from support.fleets.workloads import cluster, lab, new_name, workloads
 
 __all__ = ["cluster", "lab"]
 

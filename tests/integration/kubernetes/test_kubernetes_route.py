@@ -23,9 +23,9 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.kubernete
 from lab import processes
 from lab.kubernetes.cluster import OPERATOR
 from lab.kubernetes.shape import RECREATE, Shape
-from support.cluster_only import WaitingPod, inside
-from support.fleet import wait_for
-from support.workloads import cluster, workloads
+from support.fleets.cluster_only import WaitingPod, inside
+from support.fleets.fleet import wait_for
+from support.fleets.workloads import cluster, workloads
 
 __all__ = ["cluster", "inside"]
 

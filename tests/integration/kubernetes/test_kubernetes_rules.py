@@ -11,7 +11,7 @@ import pytest
 
 from lab.kubernetes.cluster import until
 from lab.kubernetes.shape import RECREATE, SECRET, STATEFUL_SET, Restarts, Shape, WritesBack
-from support.workloads import cluster, lab, workloads
+from support.fleets.workloads import cluster, lab, workloads
 
 __all__ = ["cluster", "lab"]
 

@@ -12,8 +12,8 @@ import yaml
 from lab.kubernetes.cluster import OPERATOR
 from lab.kubernetes.pod import INSTALL, TRUST_STORE
 from lab.kubernetes.shape import Shape
-from support.documented_rights import PAGE
-from support.workloads import cluster, lab, workloads
+from support.databases.documented_rights import PAGE
+from support.fleets.workloads import cluster, lab, workloads
 
 __all__ = ["cluster", "lab"]
 

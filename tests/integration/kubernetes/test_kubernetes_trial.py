@@ -24,9 +24,9 @@ from lab.kubernetes.machine import ADDRESS
 from lab.kubernetes.pod import CONF, INSTALL, TRUST_STORE
 from lab.kubernetes.shape import NATIVE, Shape
 from lab.lab import Lab
-from support.documented_rights import PAGE
-from support.tls_parts import Authority
-from support.workloads import cluster, workloads
+from support.databases.documented_rights import PAGE
+from support.fleets.workloads import cluster, workloads
+from support.tls.tls_parts import Authority
 
 __all__ = ["cluster"]
 

@@ -31,7 +31,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.greeting
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.reach import reach
 from cryptography import x509
 
-from support.tls_parts import DAY, STORE_PASSWORD, Authority, authority, key_store, keytool, serve, trust_store
+from support.tls.tls_parts import DAY, STORE_PASSWORD, Authority, authority, key_store, keytool, serve, trust_store
 
 __all__ = ["authority", "serve"]
 

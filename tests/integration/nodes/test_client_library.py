@@ -26,10 +26,10 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.store_fi
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.client import TimeLock
 
-from support import store_samples
-from support.client_library import client_library
-from support.store_samples import AUTHORITY, CURVE, LEAF, certify, edits_of, mutated
-from support.tls_parts import serve
+from support.tls import store_samples
+from support.tls.client_library import client_library
+from support.tls.store_samples import AUTHORITY, CURVE, LEAF, certify, edits_of, mutated
+from support.tls.tls_parts import serve
 
 __all__ = ["serve"]
 

@@ -17,7 +17,7 @@ import pytest
 
 from nodes.test_node_modules import done, make, problems_of, refused, soon_gone
 from nodes.test_node_start import before_start, held
-from support import mounts
+from support.machine import mounts
 from support.node_parts.host import wait_for
 from support.node_parts.in_process import Clock
 

@@ -28,8 +28,17 @@ from cryptography.hazmat.primitives.asymmetric import rsa
 from lab.node import tls
 from lab.node.failures import ConfigurationRefused
 from lab.node.service_http import Server
-from support.store_samples import ANY_FILE, OPEN, TEXT, openssl
-from support.tls_parts import DAY, STORE_PASSWORD, Authority, key_store, keytool, serve, trust_store, type_keytool_line
+from support.tls.store_samples import ANY_FILE, OPEN, TEXT, openssl
+from support.tls.tls_parts import (
+    DAY,
+    STORE_PASSWORD,
+    Authority,
+    key_store,
+    keytool,
+    serve,
+    trust_store,
+    type_keytool_line,
+)
 
 __all__ = ["serve"]
 

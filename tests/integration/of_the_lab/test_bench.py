@@ -11,7 +11,7 @@ from bench.cases import compare_with_budgets
 from bench.observed import Figures, Timeline, figures
 from bench.rounds import Bench, Measured, Shape
 from bench.table import Budget, budgets, percentile, tell
-from support.fleet import new_lab
+from support.fleets.fleet import new_lab
 
 BUDGET = 2
 PROOF_ON_TIMELOCK = 1

@@ -16,8 +16,8 @@ from lab import by_hand, clusters
 from lab.lab import Lab, services_named
 from lab.layout import POSTGRES
 from lab.service import Service
-from support import cassandra_here
-from support.fleet import requests_of, wait_for
+from support.fleets.fleet import requests_of, wait_for
+from support.machine import cassandra_here
 
 VERSIONS = {POSTGRES: "0.252.0", clusters.DEFAULT: "0.31.0"}
 FAST = {"rate": 400, "span": 10_000}

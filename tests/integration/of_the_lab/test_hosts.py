@@ -19,8 +19,8 @@ import yaml
 from lab.hosts import fleet, image, network
 from lab.hosts.fleet import PLACES, Hosts, destroy_orphans
 from lab.playbooks import environment
-from support import hosts_here
-from support.fleet import wait_for
+from support.fleets.fleet import wait_for
+from support.machine import hosts_here
 
 pytestmark = pytest.mark.long("lab")
 

@@ -20,7 +20,7 @@ from cassandra.query import SimpleStatement
 from lab import maven, processes
 from lab.cassandra import distribution
 from lab.cassandra.cluster import Cassandra
-from support import cassandra_here
+from support.machine import cassandra_here
 
 pytestmark = pytest.mark.long("lab")
 

@@ -18,8 +18,8 @@ from lab.node.failures import StoreFailure
 from lab.node.relational import RelationalBoundStore
 from lab.node.relational_sessions import Sessions
 from lab.node.store import NO_OP_FAST_FORWARD
-from support.fleet import wait_for
-from support.single_services import assert_sigterm_ends_it_within, burn, maker, names, one, start_and_fail
+from support.fleets.fleet import wait_for
+from support.fleets.single_services import assert_sigterm_ends_it_within, burn, maker, names, one, start_and_fail
 
 __all__ = ["names", "one"]
 

@@ -21,9 +21,9 @@ from lab.node.cassandra_sessions import CassandraSessions
 from lab.node.failures import AtlasFailure
 from lab.node.key_value_service import CassandraService
 from lab.node.limits import CASSANDRA_RETRY_SECONDS
-from support import cassandra_here
-from support.fleet import wait_for
-from support.single_services import assert_sigterm_ends_it_within, burn, maker, names, one, start_and_fail
+from support.fleets.fleet import wait_for
+from support.fleets.single_services import assert_sigterm_ends_it_within, burn, maker, names, one, start_and_fail
+from support.machine import cassandra_here
 
 __all__ = ["names", "one"]
 

@@ -19,7 +19,7 @@ import yaml
 from lab import clusters, inventory, processes
 from lab.lab import Lab, NoLab, services_named, take_down
 from lab.layout import Layout
-from support import cassandra_here
+from support.machine import cassandra_here
 
 pytestmark = pytest.mark.long("lab")
 

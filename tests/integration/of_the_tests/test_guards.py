@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 import pytest
 
-from support.without_guards import GUARDS_FILE, NOTICED_FILE, selects
+from support.of_the_tests.without_guards import GUARDS_FILE, NOTICED_FILE, selects
 
 ROOT = Path(__file__).resolve().parents[3]
 UNITS = "tests/unit/plugins/module_utils"
@@ -700,7 +700,8 @@ def noticed(request, tmp_path_factory):
     (folder / GUARDS_FILE).write_text(json.dumps({name: GUARDS[name] for name in chosen}))
     places = os.pathsep.join(str(ROOT / name) for name in (".build/checkout", "tests", "tests/integration"))
     settings = {key: value for key, value in os.environ.items() if not key.startswith("PYTEST_")}
-    options = ["-p", "support.without_guards", f"--guards={folder}", "-q", "--tb=no", "--hypothesis-profile=few"]
+    options = ["-p", "support.of_the_tests.without_guards", f"--guards={folder}", "-q", "--tb=no"]
+    options += ["--hypothesis-profile=few"]
     done = subprocess.run(
         [sys.executable, "-m", "pytest", *options, *sorted({GUARDS[name].test for name in chosen})],
         cwd=ROOT, env={**settings, "PYTHONPATH": places}, capture_output=True, text=True, check=False,

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import CODES
 
-from support.fleet import Fleet
-from support.marked import marked, marked_without
+from support.fleets.fleet import Fleet
+from support.of_the_tests.marked import marked, marked_without
 
 COMPARISONS = {made.__name__ for made in (Fleet.look, Fleet.look_at, Fleet.refused)}
 

@@ -12,8 +12,8 @@ from __future__ import annotations
 import pytest
 
 from lab.hosts.lab import SERVICES, STORES
-from support import cassandra_here
-from support.host_fleet import host_fleet
+from support.fleets.host_fleet import host_fleet
+from support.machine import cassandra_here
 
 pytestmark = pytest.mark.long("hosts")
 

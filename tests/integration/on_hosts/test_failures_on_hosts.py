@@ -19,8 +19,8 @@ from lab.hosts import image, programs, slow
 from lab.hosts.host import Host
 from lab.hosts.node import HostNode
 from lab.layout import DEAF
-from support.fleet import ACTIVE, INVALIDATED, Run
-from support.host_fleet import HostFleet, host_fleet
+from support.fleets.fleet import ACTIVE, INVALIDATED, Run
+from support.fleets.host_fleet import HostFleet, host_fleet
 
 pytestmark = pytest.mark.long("hosts")
 

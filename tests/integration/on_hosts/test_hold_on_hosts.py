@@ -16,8 +16,8 @@ import pytest
 
 from lab import playbooks
 from lab.hosts.node import CRON
-from support.fleet import ACTIVE, INVALIDATED
-from support.host_fleet import host_fleet
+from support.fleets.fleet import ACTIVE, INVALIDATED
+from support.fleets.host_fleet import host_fleet
 
 pytestmark = pytest.mark.long("hosts")
 

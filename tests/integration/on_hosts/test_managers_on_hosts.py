@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from support.host_fleet import host_fleet
+from support.fleets.host_fleet import host_fleet
 
 MANAGERS = {"orders": "podman", "users": "supervisord"}
 

@@ -14,7 +14,7 @@ from types import SimpleNamespace
 import pytest
 
 from lab.hosts import image
-from support.host_fleet import host_fleet
+from support.fleets.host_fleet import host_fleet
 
 pytestmark = pytest.mark.long("hosts")
 

@@ -13,8 +13,8 @@ from types import SimpleNamespace
 import pytest
 
 from lab.hosts import network
-from support.fleet import ACTIVE, INVALIDATED
-from support.host_fleet import HostFleet, host_fleet
+from support.fleets.fleet import ACTIVE, INVALIDATED
+from support.fleets.host_fleet import HostFleet, host_fleet
 
 pytestmark = pytest.mark.long("hosts")
 

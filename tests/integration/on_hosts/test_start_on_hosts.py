@@ -16,8 +16,8 @@ from types import SimpleNamespace
 import pytest
 
 from lab.hosts import image, programs
-from support.fleet import wait_for
-from support.host_fleet import host_fleet
+from support.fleets.fleet import wait_for
+from support.fleets.host_fleet import host_fleet
 
 MANAGERS = {"sls": "sls", "su": "command", "init": "sysvinit", "own": "sls", "unit": "systemd"}
 SECRET = "only-in-the-environment"

@@ -20,8 +20,8 @@ from lab.hosts import image
 from lab.hosts.fleet import SUDOERS
 from lab.hosts.host import Host
 from lab.playbooks import environment
-from support.documented_rights import STATEMENTS, taken_away
-from support.host_fleet import HostFleet, host_fleet
+from support.databases.documented_rights import STATEMENTS, taken_away
+from support.fleets.host_fleet import HostFleet, host_fleet
 
 pytestmark = pytest.mark.long("hosts")
 

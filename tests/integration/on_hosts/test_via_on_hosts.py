@@ -14,9 +14,9 @@ import pytest
 
 from lab.hosts import network
 from lab.hosts.host import Host
-from support import cassandra_here
-from support.fleet import Run
-from support.host_fleet import HostFleet, host_fleet
+from support.fleets.fleet import Run
+from support.fleets.host_fleet import HostFleet, host_fleet
+from support.machine import cassandra_here
 
 pytestmark = pytest.mark.long("hosts")
 

@@ -20,7 +20,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation imp
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import SHUT_OUT, Trial
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import store as postgres
 
-from support.stores import opened, refused
+from support.databases.stores import opened, refused
 
 __all__ = ["opened"]
 

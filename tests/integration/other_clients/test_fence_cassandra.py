@@ -34,9 +34,9 @@ from cassandra.cluster import NoHostAvailable
 
 from lab.cassandra import distribution
 from lab.cassandra.cluster import Cassandra
-from support import cassandra_here
-from support.stores import opened, refused
-from support.thrift_session import ThriftSession
+from support.databases.stores import opened, refused
+from support.databases.thrift_session import ThriftSession
+from support.machine import cassandra_here
 
 __all__ = ["opened"]
 

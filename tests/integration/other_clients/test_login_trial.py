@@ -15,8 +15,8 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.postgres.log
 
 from lab import ports
 from lab.hosts import image
-from support.fleet import wait_for
-from support.module_calls import ansible
+from support.fleets.fleet import wait_for
+from support.fleets.module_calls import ansible
 
 __all__ = ["ansible"]
 

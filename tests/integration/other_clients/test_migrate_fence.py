@@ -17,9 +17,9 @@ import psycopg
 import pytest
 
 from lab.callback.breakpoints import moment_of
-from support import fence_logins
-from support.fleet import ACTIVE, fleet, lab
-from support.kills import kill_around_the_fence, kill_around_what_is_done_again, kill_at
+from support.databases import fence_logins
+from support.faults.kills import kill_around_the_fence, kill_around_what_is_done_again, kill_at
+from support.fleets.fleet import ACTIVE, fleet, lab
 
 __all__ = ["lab"]
 

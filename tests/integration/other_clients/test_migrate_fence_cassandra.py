@@ -16,9 +16,10 @@ from pathlib import Path
 import pytest
 
 from lab.callback.breakpoints import moment_of
-from support import cassandra_here, fence_logins
-from support.fleet import ACTIVE, CASSANDRA, fleet, lab
-from support.kills import kill_at
+from support.databases import fence_logins
+from support.faults.kills import kill_at
+from support.fleets.fleet import ACTIVE, CASSANDRA, fleet, lab
+from support.machine import cassandra_here
 
 __all__ = ["lab"]
 
@@ -29,7 +30,7 @@ SHUT_OUT = "Shut out the old login, and end its sessions"
 ELSEWHERE = "127.0.77.1"
 POOL = """
 import json, sys
-from support.thrift_session import ThriftSession
+from support.databases.thrift_session import ThriftSession
 settings = json.loads(sys.argv[1])
 sessions = [ThriftSession(**settings) for _number in range(8)]
 for session in sessions:

@@ -17,8 +17,8 @@ import pytest
 
 from lab import poolers, ports, processes
 from lab.service import Service
-from support.fleet import Fleet, Run, fleet, lab, wait_for
-from support.programs_here import require
+from support.fleets.fleet import Fleet, Run, fleet, lab, wait_for
+from support.machine.programs_here import require
 
 __all__ = ["lab"]
 

@@ -23,8 +23,8 @@ from lab import poolers, ports
 from lab.callback.breakpoints import moment_of
 from lab.node.configuration import OTHER_NAMESPACE_FLAG
 from lab.postgres import Postgres
-from support.fleet import fleet, lab, wait_for
-from support.programs_here import require
+from support.fleets.fleet import fleet, lab, wait_for
+from support.machine.programs_here import require
 
 __all__ = ["lab"]
 

@@ -15,8 +15,8 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.pgbouncer import read_console
 
 from lab import poolers
-from support.fleet import fleet, lab
-from support.programs_here import require
+from support.fleets.fleet import fleet, lab
+from support.machine.programs_here import require
 
 __all__ = ["lab"]
 

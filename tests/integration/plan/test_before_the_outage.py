@@ -11,7 +11,7 @@ from types import SimpleNamespace
 import pytest
 import yaml
 
-from support.fleet import fleet, lab
+from support.fleets.fleet import fleet, lab
 
 __all__ = ["lab"]
 

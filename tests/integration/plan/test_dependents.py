@@ -13,7 +13,7 @@ import pytest
 
 from lab import by_hand
 from lab.service import Service
-from support.fleet import ACTIVE, INVALIDATED, Fleet, fleet, lab
+from support.fleets.fleet import ACTIVE, INVALIDATED, Fleet, fleet, lab
 
 __all__ = ["lab"]
 

@@ -12,8 +12,8 @@ import pytest
 import yaml
 
 from lab import playbooks
-from support.fleet import STEPS, Fleet, fleet, lab
-from support.mounts import MAY_MOUNT
+from support.fleets.fleet import STEPS, Fleet, fleet, lab
+from support.machine.mounts import MAY_MOUNT
 
 __all__ = ["lab"]
 

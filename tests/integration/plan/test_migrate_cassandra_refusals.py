@@ -12,8 +12,8 @@ import pytest
 from lab import by_hand, ports
 from lab.by_hand_cassandra import INVALIDATED, OLD_TS, TS, CassandraByHand, encode
 from lab.service import Service
-from support import cassandra_here
-from support.fleet import CASSANDRA, fleet, lab
+from support.fleets.fleet import CASSANDRA, fleet, lab
+from support.machine import cassandra_here
 
 __all__ = ["lab"]
 

@@ -13,7 +13,7 @@ import pytest
 
 from lab import by_hand, playbooks, ports
 from lab.service import Service
-from support.fleet import fleet, lab
+from support.fleets.fleet import fleet, lab
 
 __all__ = ["lab"]
 

@@ -16,8 +16,8 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import MUST_NOT_BE
 
 from lab import by_hand
-from support.fleet import EACH_STORE, but_questions, fleet, lab
-from support.mistakes import COUNTS, MANAGERS, MISTAKES, NAMELESS, Mistakes
+from support.faults.mistakes import COUNTS, MANAGERS, MISTAKES, NAMELESS, Mistakes
+from support.fleets.fleet import EACH_STORE, but_questions, fleet, lab
 
 __all__ = ["lab"]
 

@@ -18,8 +18,8 @@ import pytest
 from lab.callback.breakpoints import moment_of
 from lab.lab import Lab
 from lab.timelock.cluster import Cluster
-from support.fleet import Fleet, fleet, lab
-from support.timelock_proxy import proxies
+from support.faults.timelock_proxy import proxies
+from support.fleets.fleet import Fleet, fleet, lab
 
 __all__ = ["lab"]
 

@@ -20,8 +20,8 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.rea
 from lab import by_hand, playbooks, ports
 from lab.postgres import Postgres
 from lab.service import Service
-from support.fleet import Fleet, Run, but_questions, dump, fleet, lab
-from support.mistakes import copy_of, replica
+from support.faults.mistakes import copy_of, replica
+from support.fleets.fleet import Fleet, Run, but_questions, dump, fleet, lab
 
 __all__ = ["lab"]
 

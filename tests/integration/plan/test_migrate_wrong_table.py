@@ -12,7 +12,7 @@ from __future__ import annotations
 import pytest
 
 from lab.layout import NodeSettings, ServiceSettings
-from support.fleet import Fleet, lab
+from support.fleets.fleet import Fleet, lab
 
 __all__ = ["lab"]
 

@@ -12,9 +12,9 @@ from urllib.parse import urlsplit
 import pytest
 
 from lab.lab import Lab
-from support.fleet import Fleet, fleet
-from support.host_fleet import host_fleet
-from support.tls_parts import Authority, trust_store, type_keytool_line
+from support.fleets.fleet import Fleet, fleet
+from support.fleets.host_fleet import host_fleet
+from support.tls.tls_parts import Authority, trust_store, type_keytool_line
 
 
 @pytest.fixture(scope="module")

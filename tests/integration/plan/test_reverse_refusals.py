@@ -14,7 +14,7 @@ import pytest
 from lab import by_hand
 from lab.callback.breakpoints import moment_of
 from lab.service import Service
-from support.fleet import CASSANDRA, INVALIDATED, Fleet, fleet, lab
+from support.fleets.fleet import CASSANDRA, INVALIDATED, Fleet, fleet, lab
 
 __all__ = ["lab"]
 

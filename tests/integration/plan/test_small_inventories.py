@@ -9,7 +9,7 @@ import pytest
 import yaml
 
 from lab import playbooks
-from support.fleet import Run
+from support.fleets.fleet import Run
 
 NODE = {"atlasdb_config_path": "/nowhere/install.yml", "atlasdb_service_manager": "sls", "atlasdb_helth_url": "/"}
 

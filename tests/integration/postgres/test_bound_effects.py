@@ -24,9 +24,9 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres i
 )
 
 from postgres.test_kvs_modules import NODES, handover
-from support.module_calls import call
+from support.databases.stores import opened, refused
+from support.fleets.module_calls import call
 from support.node_parts.host import wait_for
-from support.stores import opened, refused
 
 __all__ = ["handover", "opened"]
 

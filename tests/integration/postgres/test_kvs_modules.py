@@ -22,7 +22,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import sta
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.holder import holder_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import key_of
 
-from support.module_calls import ansible, call
+from support.fleets.module_calls import ansible, call
 
 __all__ = ["ansible"]
 

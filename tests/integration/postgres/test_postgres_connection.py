@@ -19,7 +19,7 @@ from psycopg import pq
 
 from lab import ports
 from lab.postgres import Postgres
-from support.stores import opened, refused
+from support.databases.stores import opened, refused
 
 __all__ = ["opened"]
 

@@ -13,8 +13,8 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.search_path import schemas_of
 
-from support.fleet import wait_for
-from support.stores import opened, refused
+from support.databases.stores import opened, refused
+from support.fleets.fleet import wait_for
 
 __all__ = ["opened"]
 

@@ -24,10 +24,10 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres i
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import Punch, key_of, newest_of
 
 from lab import ports
-from support import documented_statements
-from support.fleet import wait_for
-from support.store_contract import HOLDER, Contract
-from support.stores import give_up_on, opened, refused, withheld
+from support.databases import documented_statements
+from support.databases.store_contract import HOLDER, Contract
+from support.databases.stores import give_up_on, opened, refused, withheld
+from support.fleets.fleet import wait_for
 
 __all__ = ["opened"]
 

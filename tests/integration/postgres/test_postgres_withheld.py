@@ -18,7 +18,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.se
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import INVALIDATE, OPEN, RESTORE, Trial
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import store as postgres
 
-from support.stores import opened, refused, withheld
+from support.databases.stores import opened, refused, withheld
 
 __all__ = ["opened"]
 

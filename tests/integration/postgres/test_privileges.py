@@ -11,8 +11,8 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Gua
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
 from lab.hosts.fleet import SUDOERS
-from support.documented_rights import PAGE, SCHEMA, STATEMENTS, taken_away
-from support.stores import opened, refused
+from support.databases.documented_rights import PAGE, SCHEMA, STATEMENTS, taken_away
+from support.databases.stores import opened, refused
 
 __all__ = ["opened"]
 

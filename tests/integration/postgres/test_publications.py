@@ -14,8 +14,8 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 
 from lab.postgres import Postgres
-from support.fleet import dump, fleet, lab, wait_for
-from support.stores import opened, refused
+from support.databases.stores import opened, refused
+from support.fleets.fleet import dump, fleet, lab, wait_for
 
 __all__ = ["lab", "opened"]
 

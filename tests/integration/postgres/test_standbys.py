@@ -25,9 +25,9 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres i
 )
 
 from lab.postgres import Postgres
-from support.fleet import fleet, lab, wait_for
-from support.module_calls import call
-from support.stores import give_up_on
+from support.databases.stores import give_up_on
+from support.fleets.fleet import fleet, lab, wait_for
+from support.fleets.module_calls import call
 
 __all__ = ["lab"]
 

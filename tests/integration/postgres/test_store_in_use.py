@@ -21,7 +21,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.punches 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import key_of
 
-from support.stores import opened
+from support.databases.stores import opened
 
 __all__ = ["opened"]
 

@@ -10,11 +10,11 @@ import psycopg
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import IDLE_SESSIONS
 
-from support.fence_logins import as_superuser
-from support.fleet import fleet, lab
-from support.steps_here import Run, begun, world
-from support.store_contract import V
-from support.stores import opened, refused
+from support.databases.fence_logins import as_superuser
+from support.databases.store_contract import V
+from support.databases.stores import opened, refused
+from support.fleets.fleet import fleet, lab
+from support.fleets.steps_here import Run, begun, world
 
 __all__ = ["lab", "opened", "world"]
 

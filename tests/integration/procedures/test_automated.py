@@ -12,8 +12,8 @@ import pytest
 from lab import by_hand
 from lab.callback.breakpoints import moment_of
 from lab.service import Service
-from support.fleet import ACTIVE, AUTOMATED_STEPS, EACH_STORE, INVALIDATED, POSTGRES, Fleet, fleet, lab
-from support.kills import kill_at, moments_of
+from support.faults.kills import kill_at, moments_of
+from support.fleets.fleet import ACTIVE, AUTOMATED_STEPS, EACH_STORE, INVALIDATED, POSTGRES, Fleet, fleet, lab
 
 __all__ = ["lab"]
 

@@ -26,8 +26,8 @@ from lab import by_hand
 from lab.layout import POSTGRES
 from lab.node.store import INITIAL_BOUND
 from lab.service import Service
-from support.fleet import ACTIVE, CASSANDRA, INVALIDATED, STEPS, STORES, Fleet, Run, fleet, lab
-from support.tls_parts import Authority, key_store
+from support.fleets.fleet import ACTIVE, CASSANDRA, INVALIDATED, STEPS, STORES, Fleet, Run, fleet, lab
+from support.tls.tls_parts import Authority, key_store
 
 __all__ = ["lab"]
 

@@ -10,8 +10,8 @@ import itertools
 import pytest
 
 from lab.cassandra.cluster import Cassandra
-from support import cassandra_here
-from support.fleet import ACTIVE, INVALIDATED, STEPS, fleet, lab
+from support.fleets.fleet import ACTIVE, INVALIDATED, STEPS, fleet, lab
+from support.machine import cassandra_here
 
 __all__ = ["lab"]
 

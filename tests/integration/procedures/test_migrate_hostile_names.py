@@ -16,7 +16,7 @@ from types import SimpleNamespace
 import pytest
 
 from lab.service import Node
-from support.fleet import fleet, lab
+from support.fleets.fleet import fleet, lab
 
 __all__ = ["lab"]
 

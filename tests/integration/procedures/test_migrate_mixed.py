@@ -11,8 +11,8 @@ import pytest
 
 from lab import clusters
 from lab.layout import POSTGRES
-from support import cassandra_here
-from support.fleet import STEPS, fleet, lab
+from support.fleets.fleet import STEPS, fleet, lab
+from support.machine import cassandra_here
 
 __all__ = ["lab"]
 

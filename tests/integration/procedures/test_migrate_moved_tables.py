@@ -19,8 +19,8 @@ from lab.by_hand_cassandra import CassandraByHand
 from lab.layout import DEFAULT_VERSION, NodeSettings, ServiceSettings, write_whole
 from lab.postgres import SUPERUSER
 from lab.service import Node
-from support import cassandra_here
-from support.fleet import ACTIVE, CASSANDRA, INVALIDATED, Fleet, lab
+from support.fleets.fleet import ACTIVE, CASSANDRA, INVALIDATED, Fleet, lab
+from support.machine import cassandra_here
 
 __all__ = ["lab"]
 

@@ -23,8 +23,11 @@ from bench import ssh
 from lab import by_hand, playbooks
 from lab.lab import Lab
 from lab.service import Service
-from support import cassandra_here, failed_starts, fence_logins, option_pairs as drawn
-from support.fleet import CASSANDRA, Fleet, Run, fleet, lab
+from support.databases import fence_logins
+from support.faults import failed_starts
+from support.fleets import option_pairs as drawn
+from support.fleets.fleet import CASSANDRA, Fleet, Run, fleet, lab
+from support.machine import cassandra_here
 
 __all__ = ["lab"]
 

@@ -12,9 +12,9 @@ import shutil
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import table as steps
 
-from support import failed_starts
-from support.fleet import STORES, fleet, lab, wait_for
-from support.kills import kill_past, usual_effects
+from support.faults import failed_starts
+from support.faults.kills import kill_past, usual_effects
+from support.fleets.fleet import STORES, fleet, lab, wait_for
 
 __all__ = ["lab"]
 

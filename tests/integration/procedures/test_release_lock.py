@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.holder import holder_lives
 
-from support.fleet import Fleet, fleet, lab, wait_for
+from support.fleets.fleet import Fleet, fleet, lab, wait_for
 
 __all__ = ["lab"]
 

@@ -17,8 +17,8 @@ from lab import by_hand
 from lab.callback.breakpoints import moment_of
 from lab.lab import Lab
 from lab.service import Service
-from support.fleet import RENAME_STEPS, Fleet, fleet, lab
-from support.kills import kill_around_giving_up, kill_at, moments_of, when_resumed
+from support.faults.kills import kill_around_giving_up, kill_at, moments_of, when_resumed
+from support.fleets.fleet import RENAME_STEPS, Fleet, fleet, lab
 
 __all__ = ["lab"]
 

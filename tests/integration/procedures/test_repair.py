@@ -12,10 +12,10 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import
 
 from lab import by_hand
 from lab.service import Service
-from support.cassandra_here import require
-from support.fleet import CASSANDRA, POSTGRES, STEPS, Fleet, fleet, lab
-from support.kills import kill_at, moments_of, when_resumed
-from support.module_calls import call
+from support.faults.kills import kill_at, moments_of, when_resumed
+from support.fleets.fleet import CASSANDRA, POSTGRES, STEPS, Fleet, fleet, lab
+from support.fleets.module_calls import call
+from support.machine.cassandra_here import require
 
 __all__ = ["lab"]
 

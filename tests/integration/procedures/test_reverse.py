@@ -18,8 +18,8 @@ from lab.journal import read_folder
 from lab.lab import Lab
 from lab.layout import POSTGRES
 from lab.service import Node
-from support.fleet import ACTIVE, CASSANDRA, EACH_STORE, REVERSE_STEPS, STATE, Fleet, fleet, lab, new_lab
-from support.kills import kill_around_giving_up, kill_at, kill_before, kill_past, moments_of, rare_effects
+from support.faults.kills import kill_around_giving_up, kill_at, kill_before, kill_past, moments_of, rare_effects
+from support.fleets.fleet import ACTIVE, CASSANDRA, EACH_STORE, REVERSE_STEPS, STATE, Fleet, fleet, lab, new_lab
 
 __all__ = ["lab"]
 

@@ -14,9 +14,9 @@ import socket
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import table as steps
 
-from support import failed_starts
-from support.fleet import fleet, lab
-from support.kills import kill_at, kill_past, usual_effects
+from support.faults import failed_starts
+from support.faults.kills import kill_at, kill_past, usual_effects
+from support.fleets.fleet import fleet, lab
 
 __all__ = ["lab"]
 

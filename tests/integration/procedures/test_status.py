@@ -16,8 +16,8 @@ import pytest
 
 from lab import by_hand
 from lab.service import Service
-from support import failed_starts
-from support.fleet import STORES, Fleet, fleet, lab
+from support.faults import failed_starts
+from support.fleets.fleet import STORES, Fleet, fleet, lab
 
 __all__ = ["lab"]
 

@@ -18,8 +18,8 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
 
-from support.steps_here import BLOCK, MARGIN, NODES, WAYS, Run, begun, world
-from support.store_contract import V, take
+from support.databases.store_contract import V, take
+from support.fleets.steps_here import BLOCK, MARGIN, NODES, WAYS, Run, begun, world
 
 __all__ = ["world"]
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 import logging
 
 from lab import by_hand
-from support.fleet import ACTIVE, INVALIDATED, STEPS, fleet, lab
+from support.fleets.fleet import ACTIVE, INVALIDATED, STEPS, fleet, lab
 
 __all__ = ["lab"]
 

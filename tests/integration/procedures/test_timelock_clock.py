@@ -13,7 +13,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch impo
 
 from lab import by_hand
 from lab.lab import Lab
-from support.fleet import fleet, wait_for
+from support.fleets.fleet import fleet, wait_for
 
 BEHIND = 1200
 

@@ -12,8 +12,8 @@ import pytest
 
 from ansible_runs.test_hooks import Balancer
 from lab.callback.breakpoints import moment_of
-from support import failed_starts
-from support.fleet import fleet, lab, wait_for
+from support.faults import failed_starts
+from support.fleets.fleet import fleet, lab, wait_for
 
 __all__ = ["lab"]
 

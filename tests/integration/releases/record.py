@@ -23,8 +23,8 @@ from lab import by_hand, playbooks
 from lab.callback.breakpoints import moment_of
 from lab.service import Node, Service
 from releases.test_left_by_the_release import SERVER_FILE, identity_of, placeholders_of
-from support.fleet import Fleet, dump, fleet, new_lab
-from support.kills import kill_at
+from support.faults.kills import kill_at
+from support.fleets.fleet import Fleet, dump, fleet, new_lab
 from unit.plugins.module_utils.kubernetes.cluster import Cluster, Run
 from unit.test_offered import RELEASED, offered, text_of_news
 

@@ -27,7 +27,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.server import rec
 from lab import by_hand
 from lab.lab import Lab
 from lab.service import Node, Service
-from support.fleet import Fleet, fleet, lab
+from support.fleets.fleet import Fleet, fleet, lab
 from unit.plugins.module_utils.kubernetes.cluster import NEW, OLD, SPEC, Cluster, Run
 
 __all__ = ["lab"]

@@ -10,9 +10,9 @@ from types import SimpleNamespace
 import pytest
 
 from lab.hosts.fleet import Hosts
-from support import hosts_here
-from support.fleet import wait_for
-from support.timelock_hosts import NAMES, OPEN_FILES, Servers
+from support.fleets.fleet import wait_for
+from support.fleets.timelock_hosts import NAMES, OPEN_FILES, Servers
+from support.machine import hosts_here
 
 OLD, NEW, NEWEST = "0.1174.0", "0.1175.0", "0.1176.0"
 

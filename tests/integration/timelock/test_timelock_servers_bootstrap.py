@@ -15,8 +15,8 @@ import pytest
 
 from lab.hosts.fleet import Hosts
 from lab.timelock.server import COLD
-from support import hosts_here
-from support.timelock_hosts import NAMES, Servers
+from support.fleets.timelock_hosts import NAMES, Servers
+from support.machine import hosts_here
 
 pytestmark = pytest.mark.long("hosts")
 

@@ -11,7 +11,7 @@ import yaml
 
 from lab import playbooks, ports
 from lab.timelock import package
-from support.fleet import Run
+from support.fleets.fleet import Run
 
 NAMES = ("tl-1", "tl-2", "tl-3")
 

@@ -17,9 +17,9 @@ import pytest
 
 from lab.hosts import network
 from lab.hosts.fleet import Hosts
-from support import hosts_here
-from support.fleet import Run
-from support.timelock_hosts import NAMES, OPEN_FILES, Servers
+from support.fleets.fleet import Run
+from support.fleets.timelock_hosts import NAMES, OPEN_FILES, Servers
+from support.machine import hosts_here
 
 pytestmark = pytest.mark.long("hosts")
 

@@ -13,7 +13,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import r
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.client import TimeLock
 from cryptography import x509
 
-from support.tls_parts import DAY, Authority, authority, serve
+from support.tls.tls_parts import DAY, Authority, authority, serve
 
 __all__ = ["authority", "serve"]
 

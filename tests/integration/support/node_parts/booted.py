@@ -21,7 +21,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils import refusal
 from lab.hosts import containers, image
 from lab.hosts.fleet import Hosts
 from lab.hosts.host import Bind, Host
-from support import hosts_here
+from support.machine import hosts_here
 from support.node_parts.host import HANDOVER, PARTS, RUN, wait_for
 
 LIBRARY = "/opt/library"

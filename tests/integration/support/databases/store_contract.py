@@ -17,7 +17,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Gua
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import INVALIDATE, OPEN, RESTORE, Trial
 
-from support.stores import refused
+from support.databases.stores import refused
 
 V, W = 1_010_001, 3_010_007
 """The live bound that a place has, and a higher one."""

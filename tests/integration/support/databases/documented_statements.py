@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-PAGE = (Path(__file__).resolve().parents[3] / "docs/runbook.md").read_text(encoding="utf-8")
+PAGE = (Path(__file__).resolve().parents[4] / "docs/runbook.md").read_text(encoding="utf-8")
 NUMBER = 12_010_001
 """What they write, where they write one."""
 

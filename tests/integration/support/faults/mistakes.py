@@ -21,8 +21,8 @@ from lab import by_hand, ports
 from lab.lab import Lab
 from lab.postgres import Postgres
 from lab.service import Node, Service
-from support.fleet import Fleet
-from support.mounts import MAY_MOUNT, disk_of_its_own, filled, mounted
+from support.fleets.fleet import Fleet
+from support.machine.mounts import MAY_MOUNT, disk_of_its_own, filled, mounted
 
 
 @dataclass(frozen=True)

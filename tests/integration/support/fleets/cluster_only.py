@@ -24,8 +24,8 @@ from lab.kubernetes.cluster import OPERATOR, Cluster, until
 from lab.kubernetes.machine import ADDRESS
 from lab.kubernetes.workload import Workload, is_ready
 from lab.lab import Lab
-from support.documented_rights import PAGE
-from support.workloads import new_name
+from support.databases.documented_rights import PAGE
+from support.fleets.workloads import new_name
 
 
 class WaitingPod:

@@ -31,7 +31,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import c
 
 from cassandra_store.test_cassandra_in_memory import Memory
 from lab.timelock.cluster import Cluster
-from support.module_calls import call
+from support.fleets.module_calls import call
 
 NODES = ["n1", "n2"]
 BLOCK, MARGIN = 1_000_000, 1000

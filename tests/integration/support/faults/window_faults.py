@@ -18,10 +18,10 @@ from chaos.faults import OfAService
 from lab import by_hand, ports, processes
 from lab.layout import DEAF
 from lab.service import Node, Service
-from support.failed_starts import listener
-from support.fleet import CASSANDRA, STORES, Fleet, wait_for
-from support.lost_answers import lock_table, waiting_for_the_table
-from support.mounts import MAY_MOUNT, filled
+from support.faults.failed_starts import listener
+from support.faults.lost_answers import lock_table, waiting_for_the_table
+from support.fleets.fleet import CASSANDRA, STORES, Fleet, wait_for
+from support.machine.mounts import MAY_MOUNT, filled
 
 NODES = {
     "started_by_its_manager": 1,

@@ -17,9 +17,10 @@ from typing import NamedTuple
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import table as steps
 
 from lab.service import Node
-from support import failed_starts, mounts
-from support.fleet import Fleet, Run, seconds_by
-from support.window_faults import behind_ssh
+from support.faults import failed_starts
+from support.faults.window_faults import behind_ssh
+from support.fleets.fleet import Fleet, Run, seconds_by
+from support.machine import mounts
 
 
 class Procedure(NamedTuple):

@@ -26,7 +26,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal impor
 
 from lab import playbooks
 from lab.callback.breakpoints import moment_of
-from support.fleet import REVERSE_STEPS, STEPS, Fleet, Run
+from support.fleets.fleet import REVERSE_STEPS, STEPS, Fleet, Run
 
 ROLES = playbooks.ROOT / "roles"
 COLLECTION = "atlasdb.timelock."

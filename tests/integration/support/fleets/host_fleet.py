@@ -12,8 +12,8 @@ from pathlib import Path
 import yaml
 
 from lab.hosts.lab import HostLab
-from support import hosts_here
-from support.fleet import NO_WAITS, Fleet
+from support.fleets.fleet import NO_WAITS, Fleet
+from support.machine import hosts_here
 
 
 class HostFleet(Fleet):

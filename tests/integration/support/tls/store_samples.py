@@ -14,7 +14,7 @@ import subprocess
 from pathlib import Path
 from typing import NamedTuple
 
-from support.tls_parts import STORE_PASSWORD, keytool
+from support.tls.tls_parts import STORE_PASSWORD, keytool
 
 BLOCK = re.compile(rb"(-----BEGIN [A-Z0-9 ]+-----\n)([A-Za-z0-9+/=\n]+)(-----END [A-Z0-9 ]+-----\n)")
 AUTHORITY = "-addext basicConstraints=critical,CA:TRUE"

@@ -25,7 +25,7 @@ from lab.kubernetes.shape import Shape, WritesBack
 from lab.kubernetes.workload import Workload
 from lab.kubernetes.writer import Writer
 from lab.lab import Lab
-from support.fleet import ACTIVE, INVALIDATED, Fleet, Run
+from support.fleets.fleet import ACTIVE, INVALIDATED, Fleet, Run
 
 OURS = "atlasdb.timelock"
 """In the name of whatever a run adds to a workload or a pod."""

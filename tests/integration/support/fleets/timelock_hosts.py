@@ -24,7 +24,7 @@ from lab.hosts import network
 from lab.hosts.fleet import Hosts
 from lab.hosts.timelock import JAVA
 from lab.timelock import package
-from support.fleet import Run, wait_for
+from support.fleets.fleet import Run, wait_for
 
 ROOT = "opt/timelock"
 VERSIONS = ("0.408.0", "0.1174.0", "0.1175.0", "0.1176.0")

@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from lab.service import Node
-from support.fleet import Fleet
+from support.fleets.fleet import Fleet
 
 CAUSE = "No route to the vault"
 _START = "    setsid "

@@ -16,7 +16,7 @@ from lab.cassandra import addresses
 from lab.layout import POSTGRES
 from lab.postgres import Postgres
 from lab.service import Service
-from support.fleet import Fleet, wait_for
+from support.fleets.fleet import Fleet, wait_for
 
 BEHIND = "127.0.78.1"
 """Where the proxy before Cassandra connects from: as another client of the cluster."""
