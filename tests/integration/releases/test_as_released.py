@@ -17,7 +17,7 @@ from urllib.parse import urlsplit
 
 import pytest
 import yaml
-from support.fleet import Fleet, Run, lab
+from support.fleets.fleet import Fleet, Run, lab
 
 from lab import playbooks
 from lab.layout import DEFAULT_VERSION, NodeSettings, ServiceSettings
