@@ -1,0 +1,428 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A node's look: ``NodeLook`` is the result of client_config_info, and ``NodeInfo`` in it that of node_info.
+
+A field is as old as the release in brackets behind it, or else as its record, or else as 0.1.0. A record that is not
+total may lack fields: a workload has not all that a host has, and a node keeps what an earlier release has written.
+"""
+
+from __future__ import annotations
+
+from typing import Any, TypedDict
+
+
+class Remedy(TypedDict):
+    found: str  # What is wrong, with its values.
+    do: str  # What to do about it.
+
+
+class Fault(TypedDict, total=False):
+    """A Refusal as data."""
+
+    code: str  # Its code.
+    found: str  # What is wrong, with its values.
+    do: str  # What to do, if that is not the usual advice of the code.
+
+
+class Objection(Remedy):
+    """What speaks against a stop and a start. [0.3.0]"""
+
+    code: str  # That of a Refusal.
+    is_grave: bool  # The plan refuses for a grave one, and notes any other.
+
+
+class User(TypedDict):
+    uid: int  # The effective user.
+    gid: int  # The effective group.
+    groups: list[int]  # The other groups.
+
+
+class Pid(TypedDict, total=False):
+    """A process, or a pod."""
+
+    pid: Any  # The number of a process, or the name of a pod.
+    start: Any  # When a process began, in ticks after boot, or the UID of a pod.
+    cmd0: str  # The program, without its arguments.
+
+
+class Ends(TypedDict):
+    local: str  # This end of a connection, as the other one sees it: ``ip:port``.
+    remote: str  # The other end.
+
+
+class PortHolder(TypedDict):
+    """A process that listens on a port of the service, and is not among its processes. [0.5.0]"""
+
+    port: int  # The port.
+    pid: int  # The process.
+    command: str  # Its command line, short and without secrets.
+    is_stranger: bool  # It is proved to be another program. Any other may be a copy of the service.
+
+
+class AtlasdbVersion(TypedDict, total=False):
+    version: str | None  # That of the jars; None without any, or with several.
+    source: str | None  # The jar whose name shows it.
+    conflict: list[str]  # The versions, if there are several.
+
+
+class ManagerFacts(TypedDict, total=False):
+    """What a service manager needs to find its service again once that has stopped. [0.3.0]"""
+
+    unit: str  # The unit of systemd.
+    user: str  # Whose systemd has it; empty for the system's.
+    triggers: list[str]  # The sockets, paths and timers that were stopped with it.
+    container: str  # The container that the inventory names.
+    is_container: bool  # Whether the unit runs a container.
+    maker: list[str]  # The unit, and its user, whose compose runs that container among others. [0.4.0]
+
+
+class Sight(TypedDict, total=False):
+    """A service's processes at one moment. A hold keeps the last one."""
+
+    pids: list[Pid]  # All that may be the service's.
+    listening: list[int]  # The inventory's ports on which any process listens.
+    listening_own: list[int]  # Those on which the service does.
+    sockets: list[Ends]  # Its established connections.
+    connected: list[str]  # The remote ends of those that it has opened.
+    boot_id: str  # The host's boot, without which a pid means nothing.
+    likes: list[str]  # Fingerprints that match a copy of the main process, whoever starts it.
+    user: User | None  # That of the main process; None if none runs.
+    pid_files: dict[str, int]  # When each was written, in nanoseconds.
+    suspended: list[int]  # The pids that a signal has stopped. [0.2.0]
+    listening_anywhere: bool  # Whether it listens on any port. [0.2.0]
+    proved: list[int]  # The pids that are proved to be its own. [0.3.0]
+    commands: list[str]  # Fingerprints of the main processes among these, wherever they are started. [0.3.0]
+    own_network: bool  # Whether it has a network of its own, as in a container. [0.3.0]
+    own_root: bool  # Whether it has a root directory of its own. [0.3.0]
+    manager: ManagerFacts  # What its manager has to remember. [0.3.0]
+    atlasdb_version: AtlasdbVersion  # Only in a hold: a container that is down shows no jars. [0.3.0]
+
+
+class ProcessInfo(Sight, total=False):
+    running: bool  # Whether it has any process.
+    connected_others: list[str]  # The remote ends of the connections that the host's other processes have opened.
+    older_than_file: bool  # Whether it began before the configuration was last changed.
+    started_at: float | None  # When the newest main process began, by ``clock``. [0.2.0]
+    main: int | None  # The pid of the first main process. [0.4.0]
+    port_holders: list[PortHolder]  # Who else has its ports. [0.5.0]
+    lost_ports: list[int]  # Its ports on which only strangers listen. [0.5.0]
+
+
+class Epoch(TypedDict, total=False):
+    """A run, as a node remembers it."""
+
+    service: str  # The service's name in that run.
+    epoch: int  # The epoch at which it held the record's lock.
+    run_id: str  # Its ID.
+    playbook: str  # What to run again if it has died. [0.4.0 in the file of the epoch]
+
+
+class Marker(Epoch, total=False):
+    """A hold, and the run that took it. For a workload it is ``Hold`` of kubernetes/notes.py."""
+
+    since: str  # When it was taken, in UTC.
+    operator: str  # Who ran that run.
+    kept: str  # The path of the original's copy.
+    sha256: str  # That of the original.
+    hold_sha256: str  # That of the text in its place.
+    mode: int  # The original's permissions.
+    uid: int  # Its owner.
+    gid: int  # Its group.
+    seen: Sight  # The service before the hold.
+    was_running: bool  # Whether it ran then.
+
+
+class Staged(TypedDict, total=False):
+    """The note beside a staged file."""
+
+    source_sha256: str  # That of the file from which it was made.
+    sha256: str  # Its own.
+    with_runtime: str | None  # That of the runtime file which belongs to it.
+    epoch: int  # That of the run which staged it.
+    run_id: str  # The ID of that run.
+    mode: int  # The permissions of its source.
+    uid: int  # The owner of its source.
+    gid: int  # The group of its source.
+    embedded: bool  # Whether it is for embedded timestamps.
+    from_timelock: bool  # Whether its source is for TimeLock.
+
+
+class Hashes(TypedDict):
+    install: str  # The SHA-256 of the install configuration.
+    runtime: str | None  # That of the runtime configuration.
+
+
+class Rewritten(TypedDict):
+    """A file that a start has written anew. [0.3.0]"""
+
+    path: str  # The file.
+    how: str  # SAME, CHANGED or UNDONE of node/files/rewriting.py.
+
+
+class Switched(Epoch, total=False):
+    """The last time that a run replaced a hold. A workload has only ``how``, ``run_id`` and ``sha256``."""
+
+    how: str  # SWITCHED, REVERSED or PUT_BACK of node/files/switching.py.
+    sha256: str  # That of the file that was put in place.
+    hold_sha256: str  # That of the hold which it ended.
+    boot_id: str  # The host's boot then.
+    ticks: int  # When, in ticks after that boot.
+    seen: Sight  # The service before the hold.
+    was_running: bool  # Whether it ran then.
+    embedded: Hashes | None  # The files before the last switch to TimeLock.
+    rewritten: list[Rewritten]  # What the last start did to the files. [0.3.0]
+    heritage: dict[str, Any] | None  # The environment for a start, without secrets. It stays on the node. [0.3.0]
+    held_ticks: int  # Since when the hold had lain there untouched. [0.4.0]
+    log_marks: Any  # ``Marks`` of node/failed_start/logs.py, as a list. It stays on the node. [0.4.0]
+
+
+class Writable(TypedDict, total=False):
+    ok: bool  # Whether another file can be renamed over it.
+    detail: str  # Why not, as a part of a sentence.
+    do: str  # The remedy. [0.4.0]
+
+
+class File(TypedDict, total=False):
+    """A configuration file."""
+
+    path: str  # As the inventory names it.
+    exists: bool  # Whether anything is there.
+    error: str | None  # Why it was not read.
+    refusal: Fault  # The same, if its code is not config-missing. [0.3.0]
+    content_b64: str | None  # Its bytes, with their secrets.
+    sha256: str | None  # Their hash.
+    mode: str | None  # Its permissions, as in 0640.
+    uid: int | None  # Its owner.
+    gid: int | None  # Its group.
+    is_symlink: bool  # Whether it is a symbolic link.
+    is_mount: bool  # Whether it is a mount point.
+    writable: Writable  # Whether it can be replaced.
+
+
+class ConfigFiles(TypedDict):
+    install: File  # The install configuration, or the hold in its place.
+    runtime: File | None  # The runtime configuration, if that is a file of its own.
+
+
+class FormerFiles(TypedDict):
+    install_b64: str | None  # The install configuration; None if it is not kept any more.
+    runtime_b64: str | None  # The same for the runtime configuration.
+
+
+class NamedInstead(TypedDict):
+    """[0.2.0]"""
+
+    path: str  # A file of the inventory that no process names.
+    named: str  # The file of a similar name that one does name.
+    is_backup: bool  # Whether ``path`` ends as a backup does. Otherwise a script may make ``named`` from it.
+
+
+class HealthAnswer(TypedDict, total=False):
+    ok: bool  # Whether the health URL answers with 200, or all pods are ready.
+    detail: str  # The same in words, without secrets.
+    status: int  # The status of HTTP, if there was one. [0.5.0]
+
+
+class CauseInfo(TypedDict):
+    """Why a node does not serve, without secrets. [0.4.0]"""
+
+    line: str  # The most telling part.
+    evidence: str  # What is wrong, and the end of each log.
+
+
+class ReachFinding(Remedy):
+    """``Finding`` of node/tls/client_ssl.py. [0.3.0]"""
+
+    code: str  # That of a Refusal.
+    weight: str  # FAILS, MAY_FAIL or UNCHECKED.
+    sure_since: str  # The version of AtlasDB from which what may fail does fail; or empty. [0.5.0]
+
+
+class Reach(TypedDict, total=False):
+    """What the service would meet on its route to TimeLock. [0.3.0]"""
+
+    findings: list[ReachFinding]  # What is wrong with its stores, or was not checked.
+    servers: dict[str, ReachFinding | None]  # The same for each URL that was tried.
+    detours: list[str]  # The settings that may lead it by another route.
+    unchecked: str | None  # Only in NodeLook: the operator's reason for not trying the servers.
+
+
+class WorkloadInfo(TypedDict, total=False):
+    """What only a workload of Kubernetes has. [0.4.0]"""
+
+    name: str  # As KIND/NAME.
+    replicas: int  # How many pods it has when it serves.
+    addresses: list[list[str]]  # Those of each pod that lives.
+    proxies: list[str]  # The sidecars of a service mesh.
+    rollout: str | None  # What shows that a rollout is under way.
+    ending: list[str]  # The pods that are deleted, and still live.
+    lost: list[str]  # The pods whose end a stop has not seen.
+    is_secret: bool  # Whether a configuration is in a Secret.
+    ready: int  # How many pods are ready. [0.5.0]
+    stop_seconds: int  # How long a pod serves on after it is told to end. [0.5.0]
+    starts_in_turn: bool  # Whether each pod waits for the one before it. [0.5.0]
+    can_surge: bool  # Whether a rollout starts a second pod beside its only one. [0.5.0]
+
+
+class Rendering(TypedDict, total=False):
+    """The fleet's template for a node; empty without one. [0.4.0]"""
+
+    text: str  # What it gives.
+    of: dict[str, Any]  # The template's name and the variables that the run gave it.
+
+
+class Content(TypedDict, total=False):
+    """The text of a node's files, with their secrets. No plan needs it."""
+
+    files: ConfigFiles  # The files as they are.
+    kept_content_b64: str | None  # The original of a held node.
+    embedded: FormerFiles | None  # The files before the last switch to TimeLock; None without such a switch.
+    environment: dict[str, str]  # The variables of a workload that its files name. [0.4.0]
+    rendering: Rendering  # Only in NodeLook: kept, since a template may give another text each time. [0.4.0]
+
+
+class NodeInfo(Content, total=False):
+    """The result of node_info, for a host or a workload."""
+
+    hold: Marker | None  # None unless the node is held.
+    hold_intact: bool  # The hold is in place, or was cut short while the old process still runs.
+    hold_undone: bool  # The node is held, but has its original again.
+    staged: Staged | None  # None unless a file is staged.
+    switched: Switched | None  # None if no run has replaced a hold.
+    as_switched: bool  # The file is the one that a run switched in for TimeLock.
+    epoch: Epoch | None  # The last run that the node has obeyed.
+    process: ProcessInfo  # The service now.
+    manager_state: str  # What its manager says, in words.
+    why_not_startable: Remedy | None  # Why it could not be started again after a stop.
+    stops_along: list[str]  # The services that its manager stops with it, and does not start with it.
+    health: HealthAnswer | None  # None without a health URL.
+    atlasdb_version: AtlasdbVersion | None  # None for a workload.
+    missing_files: list[str]  # The required files that do not exist.
+    unreadable_files: list[str]  # Those that the service's user cannot read.
+    python: str  # The version that ran the module.
+    same_file: str | None  # An ID of the install configuration, whatever the host is called. [0.2.0]
+    clock: float  # The node's Unix time. [0.2.0]
+    java_options: list[str]  # The names of those that may override the configuration. [0.2.0]
+    named_instead: list[NamedInstead]  # What the service's command line names in place of its files. [0.2.0]
+    same_runtime_file: str | None  # As ``same_file``, for the runtime configuration. [0.3.0]
+    objections: list[Objection]  # What speaks against a stop and a start. [0.3.0]
+    start_command: str  # What a person types to start it. [0.3.0]
+    not_carried: list[str]  # What the running service has, and a start by a run would not give it. [0.3.0]
+    reach: Reach | None  # None unless TimeLock was to be tried. [0.3.0]
+    restarted_while_held: bool  # It is held, and runs with none of the processes that it had. [0.4.0]
+    seen_before: bool  # It runs, or a run has seen it run. [0.4.0]
+    cause: CauseInfo | None  # None if it serves, or is held and down. [0.4.0]
+    leads: bool  # Only if that was asked: whether it says that it is the leader. [0.4.0]
+    workload: WorkloadInfo  # Only for a workload. [0.4.0]
+    start_timeout: int  # How many seconds a start may take. [0.5.0]
+    coming: bool  # Its manager is about to start it. [0.5.0]
+    restarts: int | None  # How often it has been restarted at least, if that is known. [0.5.0]
+    restarted_at: float | None  # When the process began that they have led to. [0.5.0]
+    ended: str | None  # How its last process ended, if that is known. [0.5.0]
+
+
+class Shared(TypedDict):
+    """What the nodes of one service must agree on. For a held node it is that of the original."""
+
+    namespace: str | None  # The effective one.
+    store: str | None  # AtlasDB's type of the store.
+    kvs: dict[str, Any] | None  # The option ``kvs``, without secrets and without what belongs to one node.
+    mode: str | None  # Where the timestamps come from.
+    leader_count: int  # How many leaders its leader block has; 0 without one, or if a placeholder hides them.
+    remote_timestamp_servers: list[str]  # The servers of another service that gives it timestamps.
+    timelock_servers: list[str]  # Those of TimeLock, sorted.
+    timelock_client: str | None  # Its ``client`` in the block timelock.
+    service_user: str | None  # Its login, apart from ``kvs``, since a fence changes that. [0.2.0]
+
+
+class TimelockInConfig(TypedDict):
+    servers: list[str]  # The list that counts.
+    client: str | None  # The ``client`` in the block timelock.
+    shape: str  # Which block has that list: ``install`` or ``runtime``.
+
+
+class ServiceRoute(TypedDict):
+    """How the service itself connects to PostgreSQL. What only the service can resolve is left out, or None. [0.3.0]"""
+
+    hosts: list[str | None]  # The servers; empty if a port is unknown.
+    ports: list[int]  # The port of each.
+    database: str | None  # The database, or a pooler's name for it.
+    application: str  # How the application name of its sessions begins.
+    sslmode: str | None  # As its driver has it.
+    ca_path: str | None  # The authority that it trusts.
+    shows_certificate: bool  # Whether it has a client certificate.
+
+
+class Config(TypedDict, total=False):
+    """What a node's files say, without secrets."""
+
+    mode: str | None  # Where the timestamps come from, or ``held``.
+    namespace: str | None  # The one that the client would ask TimeLock for.
+    namespace_explicit: bool  # Whether the file names it, and it is not the database's name.
+    login: str | None  # The one in the file; None if it is encrypted.
+    timelock: TimelockInConfig | None  # None unless the files are for TimeLock.
+    shared: Shared  # What the nodes must agree on.
+    version: str  # That of AtlasDB; empty if it is not known.
+    former: bool  # Whether the files from before the last switch to TimeLock are kept.
+    quorum: int  # How many nodes must be up before one gives out timestamps; 0 if a placeholder hides it.
+    runtime_root: str | None  # The JSON pointer of the runtime block.
+    punch_interval: str | None  # ``punchIntervalMillis`` as it is written. [0.2.0]
+    harmless_keys: list[str]  # Those that would be problems without the operator's word. [0.2.0]
+    way: ServiceRoute | None  # None for Cassandra. [0.3.0]
+    remarks: list[str]  # Sentences on keys that are not followed, and cannot lead to another store. [0.3.0]
+    leaders_back: int | None  # Only for a rollback: how many leaders the planned file has. [0.3.0]
+    own_digest: str | None  # A hash of the files and the planned ones, without what others write. [0.3.0]
+    from_template: bool  # Whether the planned file is the fleet's template. [0.4.0]
+    local_server: str | None  # The ``localServer`` of the leader block. [0.4.0]
+
+
+class Change(TypedDict, total=False):
+    """What a run would make of a node's files."""
+
+    diff: str  # A unified diff, without secrets.
+    changed: bool  # Whether there is a difference.
+    files: list[str]  # Only in ``planned``: which of ``install`` and ``runtime`` differ.
+    problems: list[Fault]  # Only in ``anew``: they count if the node has not come to serve. [0.3.0]
+
+
+class TriedSession(TypedDict):
+    at: str  # The server's address.
+    as_itself: bool  # Whether the session is the login's own. A pooler may use another.
+    system_identifier: str  # That of the cluster.
+    database_oid: int  # That of the database.
+
+
+class LoginTried(TypedDict):
+    """The result of kvs_login_info. [0.3.0]"""
+
+    sessions: list[TriedSession]  # Where the login was let in.
+    denied: list[str]  # Where it was turned down, and why.
+    untried: list[str]  # Where nothing was learnt, and why.
+
+
+class NodeLook(Fault, total=False):
+    """The result of client_config_info. Where that has failed it has only Ansible's fields, and those of a Fault."""
+
+    config: Config | None  # None if the files cannot be read as a configuration.
+    digest: str | None  # A hash of the files.
+    kvs: dict[str, Any] | None  # The option ``kvs``, with the password; None where ``problems`` say why.
+    problems: list[Fault]  # What keeps the node from being moved.
+    planned: Change  # What this run would change.
+    probe: NodeInfo  # All of it but its Content.
+    content: Content  # The rest of it.
+    ports: list[int]  # The inventory's ports of the service.
+    unit: str  # The inventory's name for it at its manager.
+    servers: list[str]  # The inventory's list of TimeLock's servers.
+    unseen_tasks: list[str]  # The includes in its hooks that could not be checked. [0.2.0]
+    anew: Change | None  # What a node would get now to which a run has given its file for TimeLock. [0.3.0]
+    reach: Reach | None  # For the settings that it would start with. [0.3.0]
+    login_tried: LoginTried | None  # None unless it is to get a new login on PostgreSQL. [0.3.0]
+    has_stop_hook: bool  # Whether a hook runs before its stop. [0.3.0]
+    taken: dict[str, Any]  # The controller's stamp from before the look. [0.3.0]
+    hook_warnings: list[str]  # The tasks in its hooks that may fail. [0.4.0]
+    changed: bool  # Ansible's: a look changes nothing.
+    failed: bool  # Ansible's: the task has failed.
+    unreachable: bool  # Ansible's: the host does not answer.
+    msg: str  # Ansible's: why.
