@@ -24,7 +24,7 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from threading import Lock
 
-from checks import model, package, sanity, site, style, suites
+from checks import model, package, sanity, site, style, suites, typed
 from checks.outcome import LOGS, ROOT, Check, Log, Outcome, perform
 from checks.parts import PARTS
 
@@ -60,7 +60,7 @@ def long(part: str) -> Check:
 
 FILES = [
     first("ruff", style.ruff, "lint"),
-    first("types", style.types, "lint"),
+    first("types", typed.types, "lint"),
     first("yamllint", style.yamllint, "lint"),
     first("oldest-python", style.oldest_python, "lint"),
     first("units", suites.units),

@@ -10,33 +10,14 @@ import os
 
 import yaml
 
-from checkout import BUILD, COLLECTION, IMPORTED, ROOT, added_since
-from checks.outcome import Failed, Log, Skipped
+from checkout import BUILD, ROOT
+from checks.outcome import Failed, Log
 
-RELEASED = "3d1c49399c7cea871742e4240b575c58585ed703"
-"""The commit of release 0.1.0. Source files that are newer have types."""
-
-TESTS = ("tests/integration/", "tests/unit/")
 TASKS = ("extensions/", "playbooks/", "roles/")
 
 
 def ruff(log: Log) -> None:
     log.run("ruff", "check", "--no-cache", ".")
-
-
-def types(log: Log) -> None:
-    """mypy checks the source files that are newer than release 0.1.0."""
-    try:
-        added = added_since(RELEASED)
-    except LookupError as why:
-        raise Skipped(f"{why}, so which files are new is not known") from None
-    new = [name for name in added if name.endswith(".py") and not name.startswith(TESTS)]
-    if not new:
-        return
-    # In the checkout by the collection's name, modules have the names that they import each other by.
-    paths = {**os.environ, "MYPYPATH": os.pathsep.join([str(IMPORTED), str(ROOT / "tests"), str(ROOT / "tests/tools")])}
-    places = [ROOT / name if name.startswith("tests/") else COLLECTION / name for name in new]
-    log.run("mypy", "--config-file", ROOT / "tests/mypy.ini", "--cache-dir", BUILD / "mypy", *places, env=paths)
 
 
 def oldest_python(log: Log) -> None:

@@ -1,0 +1,58 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The check `types` finds a misspelt key of a record, also in a file that it otherwise leaves alone."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+SOURCE = """\
+from typing import TypedDict
+
+class Record(TypedDict, total=False):
+    epoch: int
+
+def read(record: Record, other: dict[str, int]) -> None:
+    record["by_index"]
+    record.get("by_get")
+    record.get("with_default", 0)
+    record["written"] = 1
+    epoch: int = record.get("epoch", 0) + other.get("anything", 0)
+
+def without_types():
+    record: Record = {}
+    record.get("in_an_untyped_function")
+"""
+MISSPELT = ["by_index", "by_get", "with_default", "written", "in_an_untyped_function"]
+
+
+@pytest.fixture(scope="module")
+def found(tmp_path_factory):
+    """The errors in that source, as a new file and as an old one."""
+    folder = tmp_path_factory.mktemp("types")
+    new, old = folder / "new.py", folder / "old.py"
+    new.write_text(SOURCE)
+    old.write_text(SOURCE)
+    with pytest.MonkeyPatch.context() as patch:
+        patch.syspath_prepend(Path(__file__).parents[2] / "tools")
+        from checks.typed import findings
+    errors = findings([new], [old], folder / "cache")
+    return {path.stem: [line for line in errors if f"/{path.name}:" in line] for path in (new, old)}
+
+
+def keys(errors):
+    return [line.split('has no key "')[1].split('"')[0] for line in errors if "has no key" in line]
+
+
+def test_a_new_file_has_each_misspelt_key_and_each_missing_type_reported(found):
+    assert keys(found["new"]) == MISSPELT
+    assert [line.split()[-1] for line in found["new"] if "has no key" not in line] == ["[no-untyped-def]"]
+
+
+def test_an_old_file_has_each_misspelt_key_reported_and_nothing_else(found):
+    assert keys(found["old"]) == MISSPELT
+    assert len(found["old"]) == len(MISSPELT)

@@ -1,0 +1,53 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""mypy: all that it finds in source files that are newer than release 0.1.0, and wrong keys in the older plugins."""
+
+from __future__ import annotations
+
+import os
+import re
+import subprocess
+from collections.abc import Sequence
+from pathlib import Path
+
+from checkout import BUILD, COLLECTION, IMPORTED, ROOT, added_since, files
+from checks.outcome import Failed, Log, Skipped
+
+RELEASED = "3d1c49399c7cea871742e4240b575c58585ed703"
+"""The commit of release 0.1.0."""
+
+TESTS = ("tests/integration/", "tests/unit/")
+ERROR = re.compile(r"(?P<file>[^:]+)[:\d]*: error: .*?(?:  \[(?P<code>[a-z-]+)\])?$")
+OF_KEYS = ("typeddict-item", "typeddict-unknown-key")
+
+
+def types(log: Log) -> None:
+    try:
+        added = set(added_since(RELEASED))
+    except LookupError as why:
+        raise Skipped(f"{why}, so which files are new is not known") from None
+    sources = [name for name in files() if name.endswith(".py") and not name.startswith(TESTS)]
+    # In the checkout by the collection's name, modules have the names that they import each other by.
+    new = [(ROOT if name.startswith("tests/") else COLLECTION) / name for name in sources if name in added]
+    old = [COLLECTION / name for name in sources if name not in added and name.startswith("plugins/")]
+    if found := findings(new, old):
+        log.path.write_text("".join(f"{line.removeprefix(f'{COLLECTION.relative_to(ROOT)}/')}\n" for line in found))
+        raise Failed(f"mypy has found {len(found)} errors")
+
+
+def findings(new: Sequence[Path], old: Sequence[Path], cache: Path = BUILD / "mypy") -> list[str]:
+    """mypy's errors. Of the `old` files, which have no types or wrong ones, only those about a TypedDict's keys."""
+    paths = os.pathsep.join(map(str, (IMPORTED, ROOT / "tests", ROOT / "tests/tools")))
+    options = ["--config-file", str(ROOT / "tests/mypy.ini"), "--cache-dir", str(cache), "--no-error-summary"]
+    done = subprocess.run(
+        ["mypy", *options, *new, *old],
+        cwd=ROOT, env={**os.environ, "MYPYPATH": paths}, capture_output=True, text=True, check=False,
+    )  # fmt: skip
+    # With 1 it has read all files, and found something.
+    if done.returncode not in (0, 1) or done.stderr:
+        raise Failed(f"mypy has not read all files: {done.stdout}{done.stderr}")
+    lenient = set(old)
+    errors = [found for found in map(ERROR.match, done.stdout.splitlines()) if found]
+    return [found[0] for found in errors if ROOT / found["file"] not in lenient or found["code"] in OF_KEYS]
