@@ -17,10 +17,10 @@ from urllib.parse import urlsplit
 
 import pytest
 import yaml
-from support.fleets.fleet import Fleet, Run, lab
 
 from lab import playbooks
 from lab.layout import DEFAULT_VERSION, NodeSettings, ServiceSettings
+from support.fleets.fleet import Fleet, Run, lab
 
 __all__ = ["lab"]
 
