@@ -2,90 +2,209 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The plan of one service, for those who read it. Ansible and the journal carry it as a dictionary."""
+"""The plan of one service, and that of the fleet around it. Neither holds a secret.
+
+Ansible and the journal carry a service's plan as a dictionary: ``ServicePlan.result`` makes that, and
+``ServicePlan.of`` reads it. A field's sentence begins with the release that brought it.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from typing import Any, NamedTuple
+from typing import Any, Literal, Mapping, NamedTuple, Sequence, TypedDict
 
-NOTHING: dict[str, Any] = {}
+NOTHING: Any = {}
+"""The default of a field that is a dictionary."""
+
+PlanResult = Mapping[str, object]
+"""A ServicePlan as a dictionary."""
+
+
+class Fence(TypedDict):
+    """The ``old`` login, which is shut out, and the ``new`` one in its place."""
+
+    old: str
+    new: str
+
+
+class Seen(TypedDict):
+    """Whether the probe of the ``process`` sees a node now, and whether the store's list of ``sessions`` does."""
+
+    process: bool
+    sessions: bool
+
+
+InTheWay = Mapping[Literal["sessions", "locks"], Sequence[Mapping[str, Any]]]
+"""The sessions of others at PostgreSQL, and those that have locks on the timestamp table."""
 
 
 class ServicePlan(NamedTuple):
-    """What the steps, the status and the verdict read of a plan. fleet_plan's documentation explains the keys."""
+    """What was read of one service, and what a run would do with it."""
 
     service: str = ""
+    """0.1.0: Its name in the inventory."""
+    number: int = 0
+    """0.1.0: Its place among the services of the plan, from 0."""
     namespace: str | None = None
+    """0.1.0: Its namespace; for a rename, the new one."""
     version: str = ""
+    """0.1.0: The version of its AtlasDB client."""
+    limit: str = ""
+    """0.5.0: The pattern for --limit that selects its nodes."""
     refusals: Sequence[dict[str, Any]] = ()
+    """0.1.0: Why no run may work on it."""
     drifted: Sequence[dict[str, Any]] = ()
+    """0.1.0: What is wrong with it, although it refuses no run."""
+    notes: Sequence[str] = ()
+    """0.1.0: What the plan has found and accepted."""
 
     # The nodes, as they were read.
     nodes: Sequence[str] = ()
+    """0.1.0: Their names, in the group's order."""
     coordinator: str = ""
-    modes: Mapping[str, str] = NOTHING
-    up: Mapping[str, bool | None] = NOTHING
-    down: bool = False
-    node_states: Mapping[str, dict[str, Any]] = NOTHING
-    held_since: Mapping[str, str] = NOTHING
-    start_commands: Mapping[str, str] = NOTHING
+    """0.1.0: The first of them, which acts for the service."""
+    modes: Mapping[str, str | None] = NOTHING
+    """0.1.0: Where each takes its timestamps from, by its current file; None if that was not read."""
     embedded: Sequence[str] | None = None
+    """0.1.0: Those whose own file is for embedded timestamps."""
     renamed: Sequence[str] = ()
+    """0.1.0: Those that already have the new namespace of an unfinished rename."""
+    up: Mapping[str, bool | None] = NOTHING
+    """0.1.0: Whether each runs and is healthy; None if nobody could look."""
+    digests: Mapping[str, str | None] = NOTHING
+    """0.1.0: The digest of each one's configuration files."""
+    addresses: Sequence[str] = ()
+    """0.1.0: Their addresses, if the store may be shared with other services."""
+    held_since: Mapping[str, str] = NOTHING
+    """0.2.0: When each one was held that is held and down."""
+    down: bool = False
+    """0.3.0: Whether all were looked at, and none serves."""
+    start_commands: Mapping[str, str | None] = NOTHING
+    """0.3.0: The command that starts each one by hand."""
     used_servers: Mapping[str, Sequence[str]] = NOTHING
+    """0.3.0: The servers of TimeLock in the file of each one that has some."""
     has_served: bool = True
+    """0.3.0: Whether one is known to have served on TimeLock since the bound was last used."""
+    node_states: Mapping[str, Mapping[str, Any]] = NOTHING
+    """0.4.0: The fields of each one's node_state.NodeState."""
+    shares_with: Sequence[str] = ()
+    """0.4.0: The services that have another block in one of their runtime files."""
+    own_digests: Mapping[str, str | None] = NOTHING
+    """0.4.0: As ``digests``, but without those blocks and a template's comments."""
+    from_template: bool = False
+    """0.4.0: Whether each one's new file comes from a template."""
     sides: Mapping[str, str] = NOTHING
+    """0.5.0: Where each may take timestamps: see sides.py."""
     accounted_for: Sequence[str] = ()
+    """0.5.0: Those that need no new proof, since they are held and gone on record, or can only live at the goal."""
     absent: Sequence[str] = ()
+    """0.5.0: Those that cannot be reached or written to, and that an unfinished run goes on without."""
 
     # The store, its record and its clients.
     store: str | None = None
+    """0.1.0: The state of the bound; None if the store was not read."""
     bound: int | None = None
+    """0.1.0: The live bound."""
     backup: int | None = None
+    """0.1.0: The bound that was kept when it was invalidated."""
     live: bool = False
+    """0.1.0: Whether embedded nodes can use the bound."""
     identity: dict[str, Any] = NOTHING
+    """0.1.0: What tells this store from every other."""
     corroboration: Sequence[dict[str, Any]] = ()
-    rollback_needs: Sequence[str] = ()
+    """0.1.0: The other timestamps in the store."""
+    trust: str | None = None
+    """0.1.0: How the store's certificate is verified; None if no configuration says where the store is."""
     record: dict[str, Any] | None = None
+    """0.1.0: The record of earlier runs."""
     resuming: bool = False
+    """0.1.0: Whether an unfinished run is on record."""
     own_begun: bool = False
+    """0.1.0: Whether that run has started a node that may invalidate the store itself at any time."""
     view: dict[str, Any] = NOTHING
-    in_the_way: Mapping[str, Sequence[dict[str, Any]]] = NOTHING
+    """0.1.0: How the sessions at the store are observed."""
+    proofs: Mapping[str, Seen] = NOTHING
+    """0.1.0: Which probes see each node now."""
     sessions_seen: Sequence[str] = ()
+    """0.1.0: The nodes that have a session at the store, or had one before a run stopped them."""
+    known_clients: Sequence[str] = ()
+    """0.1.0: The addresses of clients that are known or accepted not to be the service's."""
+    use_unseen: str | None = None
+    """0.2.0: Why the plan could not confirm that the running service writes to this store."""
+    in_the_way: InTheWay = NOTHING
+    """0.3.0: What must go before the nodes are stopped."""
+    rehearsed: dict[str, Any] | None = None
+    """0.3.0: The last rehearsal on record."""
+    rollback_needs: Sequence[str] = ()
+    """0.4.0: What an administrator must do so that the store's replication bears a rollback."""
     sessions_recalled: bool = False
+    """0.4.0: Whether only a finished run has seen sessions of the nodes."""
 
     # TimeLock.
     timelock: str = ""
+    """0.1.0: Whether the namespace is "free", "listed" or "unusable"."""
     fresh_timestamp: int | None = None
+    """0.1.0: The namespace's next timestamp, if TimeLock was asked and gave one."""
     migrated: bool = False
+    """0.1.0: Whether the service is on TimeLock, whoever has brought it there."""
     uses_timelock: bool = False
+    """0.1.0: Whether a node runs with a configuration for TimeLock."""
     on_another_timelock: bool = False
+    """0.1.0: Whether a node's file names none of the listed servers."""
 
     # What a run would do.
     todo: str = ""
-    next: Mapping[str, Any] = NOTHING
+    """0.1.0: A procedure, or why there is none."""
     migration: str = ""
+    """0.1.0: Who invalidates the store: "manual" is a run, and "automated" the client."""
     nodes_to_stop: Sequence[str] = ()
-    nodes_left_out: Mapping[str, dict[str, Any]] = NOTHING
-    only_back: bool = False
-    is_open: bool = False
-    quorum: int = 1
-    start_first: Sequence[str] = ()
-    turns: Sequence[Sequence[str]] = ()
-    corrected: Sequence[str] = ()
-    fence: dict[str, Any] | None = None
-    rehearsal: str | None = None
+    """0.1.0: The nodes that the run holds and stops."""
+    diffs: Mapping[str, str] = NOTHING
+    """0.1.0: The change to the files of each node that gets new ones."""
+    fence: Fence | None = None
+    """0.1.0: The fence that the run puts up, or else the one on record."""
     repair: str | None = None
+    """0.1.0: What a migration by hand still needs: see checks/manual_migration.py."""
     repairing: str | None = None
+    """0.1.0: The same, if the run is asked to repair."""
     renamed_from: str | None = None
-    renames_back: bool = False
+    """0.1.0: The namespace that a rename leaves."""
     highest_issued: str | None = None
+    """0.1.0: The number that stands for the highest timestamp of a lost TimeLock."""
     highest_proved: bool = False
+    """0.1.0: Whether that number is proved, since no node was ever on TimeLock."""
+    start_first: Sequence[str] = ()
+    """0.2.0: The nodes that start together before one must serve. Only the result for a rollback has this key."""
+    turns: Sequence[Sequence[str]] = ()
+    """0.3.0: The nodes of each turn, if the run takes one at a time. Those that are down share the first."""
+    corrected: Sequence[str] = ()
+    """0.3.0: The switched nodes that do not serve, and for which the inventory now gives other files."""
+    rehearsal: str | None = None
+    """0.3.0: The kind of the rehearsal, if the run is one."""
+    renames_back: bool | None = None
+    """0.4.0: Whether the rename undoes an unfinished one. Only the result for a rename has this key."""
+    next: Mapping[str, Any] = NOTHING
+    """0.4.0: The fields of next_command.Next."""
+    choice: Mapping[str, Any] | None = None
+    """0.5.0: The fields of ways_out.Choice, if resume.yml or abort.yml has something to do."""
+    nodes_left_out: Mapping[str, dict[str, Any]] = NOTHING
+    """0.5.0: The nodes that the run will not start, each with the reason."""
+    only_back: bool = False
+    """0.5.0: Whether one of those cannot be proved gone, so that the run can only put the others back."""
+    is_open: bool = False
+    """0.5.0: Whether the unfinished run has taken all proofs that let nodes start at its goal, and they still hold."""
+    quorum: int = 1
+    """0.5.0: How many nodes it takes for the run to go on."""
 
     @classmethod
     def of(cls, plan: Mapping[str, Any] | None) -> ServicePlan:
         """Keys are missing if a service has failed before it was planned again, or if an earlier release planned it."""
-        return cls(**{key: value for key, value in (plan or {}).items() if key in cls._fields and value is not None})
+        return cls(**{key: value for key, value in (plan or {}).items() if key in _FIELDS and value is not None})
+
+    def result(self) -> PlanResult:
+        """The plan as fleet_plan returns it, with null for what was not read."""
+        unread = {"version": self.version or None, "identity": self.identity or None, "view": self.view or None}
+        unset = {"start_first": not self.start_first, "renames_back": self.renames_back is None}
+        return {key: value for key, value in {**self._asdict(), **unread}.items() if not unset.get(key)}
 
     @property
     def findings(self) -> list[dict[str, Any]]:
@@ -93,6 +212,52 @@ class ServicePlan(NamedTuple):
         return [*self.refusals, *self.drifted]
 
 
-def service_plans(services: Mapping[str, Mapping[str, Any]]) -> dict[str, ServicePlan]:
+_FIELDS = frozenset(ServicePlan._fields)
+
+
+class Dependence(TypedDict):
+    """A ``dependent`` service takes timestamps from a ``server``, which is of the service ``provider``, if of any."""
+
+    dependent: str
+    server: str
+    provider: str | None
+
+
+class StoreClient(TypedDict):
+    """The ``addresses`` of a service's nodes, those of its ``store`` if that was read, and its ``keyspace``."""
+
+    addresses: list[str]
+    store: list[str] | None
+    keyspace: str | None
+
+
+class FleetPlan(TypedDict):
+    """What would be done with every service that is in the play."""
+
+    services: dict[str, PlanResult]
+    """0.1.0: The plan of each, by name."""
+    servers: list[str]
+    """0.1.0: The servers of TimeLock that the plan is for."""
+    refusals: list[dict[str, Any]]
+    """0.1.0: The refusals that belong to no single service."""
+    reasons: list[str]
+    """0.1.0: All refusals, in words."""
+    refused: bool
+    """0.1.0: Whether anything is refused, apart from the services that are left out."""
+    left_out: list[str]
+    """0.1.0: The services that are refused and skipped."""
+    depends: list[Dependence]
+    """0.1.0: The services that take timestamps from another one."""
+    clients: dict[str, StoreClient]
+    """0.1.0: The services that may share their store with others."""
+    table: list[str]
+    """0.1.0: The plan as lines of text."""
+    diff_lines: list[str]
+    """0.1.0: The changes to the configuration files, as lines of text."""
+    rehearsal_lines: list[str]
+    """0.3.0: Whether and when each service that is to be migrated was rehearsed."""
+
+
+def service_plans(services: Mapping[str, PlanResult]) -> dict[str, ServicePlan]:
     """The ``services`` of a fleet's plan, by name."""
     return {name: ServicePlan.of(plan) for name, plan in services.items()}

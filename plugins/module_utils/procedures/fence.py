@@ -6,9 +6,10 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, cast
 
 from ..operations.kvs_login import kvs_login
+from ..planning.service_plan import Fence
 from .checks.migration import are_young
 from .coordinator import Coordinator
 from .given import Given, Known
@@ -34,5 +35,5 @@ def let_in(caller: Coordinator, given: Given) -> None:
 
 
 def _set_login(caller: Coordinator, known: Known, state: str, **proofs: Any) -> None:
-    login = (known.plan.fence or {})["old"]
+    login = cast(Fence, known.plan.fence)["old"]
     kvs_login(caller, kvs=known.kvs, login=login, state=state, run_id=known.run_id, epoch=known.epoch, **proofs)

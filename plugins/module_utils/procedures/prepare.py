@@ -41,7 +41,7 @@ def lock(caller: Coordinator, given: Given) -> Lock:
 
 def _require_others_gone(caller: Coordinator, known: Known) -> None:
     """Refuse while the nodes still serve, if sessions or locks of others that the plan has found do not go."""
-    in_the_way = {
+    in_the_way: dict[str, object] = {
         what: [one for one in ones if one["user"] not in known.logins_in_wave]
         for what, ones in known.plan.in_the_way.items()
     }
@@ -120,7 +120,7 @@ def _try_the_store(caller: Coordinator, known: Known) -> None:
     highest = max(int(number or 0) for number in (plan.bound, plan.backup, plan.fresh_timestamp, plan.highest_issued))
     timestamp_trial(
         caller, kvs=kvs, service=known.service, changes=changes, needed=needed, bound=highest + int(known.margin),
-        login=(plan.fence or {}).get("old"),
+        login=plan.fence["old"] if plan.fence else None,
     )  # fmt: skip
 
 
