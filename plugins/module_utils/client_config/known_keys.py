@@ -104,7 +104,9 @@ def _is_text(null: Scalar, version: str | None) -> bool:
     return bool(null.value and version) and parse_version(version or "") < NULL_IS_NO_TEXT
 
 
-def objections_to(names: Iterable[str], keys: Keys, path: str, block: Mapping | None = None) -> Iterator[Objection]:
+def objections_to(
+    names: Iterable[str], keys: Keys, path: str, block: Mapping | None = None
+) -> Iterator[Objection]:
     """Objections to the key ``names`` alone. ``block`` is the mapping that holds them, if any."""
     for name in names:
         key = path + name

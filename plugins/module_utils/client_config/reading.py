@@ -157,7 +157,9 @@ def _explained(running: ClientConfig, of_files: ClientConfig, names: Collection[
     return replace(running, kvs=None, problems=[*problems, Problem("config-invalid", found, do)])
 
 
-def _read(found: dict, texts, names, root, runtime_root, overrides, version, harmless_keys, java_options) -> None:
+def _read(
+    found: dict, texts, names, root, runtime_root, overrides, version, harmless_keys, java_options
+) -> None:
     document = parse(texts[0], names[0])
     block = find_install(document, root)
     options = [name for name in java_options if name not in harmless_keys]

@@ -93,7 +93,9 @@ _CHECKS = {
     "left": _left,
     "one_way": lambda _plan, params: rollback.require_same_procedure(params["lock"]["document"], params["direction"]),
     "retreat": _retreat,
-    "reverse_to": lambda plan, params: {"at_least": str(rollback.reverse_to(plan, _fresh(params), params["margin"]))},
+    "reverse_to": lambda plan, params: {
+        "at_least": str(rollback.reverse_to(plan, _fresh(params), params["margin"]))
+    },
     "given_back": _given_back,
     "uses_bound": _uses_bound,
     "rename_at": lambda plan, params: {"ts": str(start_proofs.rename_at(plan, _fresh(params)))},

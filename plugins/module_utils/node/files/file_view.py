@@ -49,7 +49,7 @@ def _places(path: str, here: list[Mount], there: list[Mount]) -> dict[str, bool]
 def _below(folder: str, path: str) -> str | None:
     """``path`` relative to ``folder``; empty if they are the same, and None if it lies elsewhere."""
     inside = folder.rstrip("/") + "/"
-    return path[len(inside) :] if (path + "/").startswith(inside) else None
+    return path[len(inside):] if (path + "/").startswith(inside) else None
 
 
 class FileView:

@@ -207,4 +207,4 @@ class Ownership:
     def _works_there(self, pid: int) -> bool:
         folder, path = self._processes.working_folder(pid), os.path.realpath(self._path)
         is_above = folder not in ("", "/") and path.startswith(folder + "/")
-        return is_above and path[len(folder) :].count("/") <= _FOLDERS_ABOVE
+        return is_above and path[len(folder):].count("/") <= _FOLDERS_ABOVE

@@ -55,16 +55,16 @@ def _entries() -> Iterator[dict[int, bytes]]:
                 length, kind = _MESSAGE.unpack_from(data)[:2]
                 if kind in (_ERROR, _DONE):
                     return
-                yield _attributes(data[_MESSAGE.size + _FAMILY_BYTES : length])
-                data = data[_aligned(length) :]
+                yield _attributes(data[_MESSAGE.size + _FAMILY_BYTES:length])
+                data = data[_aligned(length):]
 
 
 def _attributes(data: bytes) -> dict[int, bytes]:
     found = {}
     while data:
         length, kind = _ATTRIBUTE.unpack_from(data)
-        found[kind & 0x3FFF] = data[_ATTRIBUTE.size : length]  # the two highest bits are flags
-        data = data[_aligned(length) :]
+        found[kind & 0x3FFF] = data[_ATTRIBUTE.size:length]  # the two highest bits are flags
+        data = data[_aligned(length):]
     return found
 
 
