@@ -10,7 +10,49 @@ variable and stand in a record.
 
 from __future__ import annotations
 
+from typing import TypedDict
+
 from .refusal import Refusal
+
+
+class Identity(TypedDict, total=False):
+    """A store and its timestamp table. The record holds one, so each field names the release that brought it."""
+
+    type: str
+    """``postgres`` or ``cassandra``. Since 0.1.0."""
+    table: str
+    """The name of the timestamp table. Since 0.1.0."""
+
+    # PostgreSQL.
+    system_identifier: str
+    """That of the cluster, which its physical copies share. Since 0.1.0."""
+    timeline: int
+    """It grows with each failover or recovery. Since 0.1.0."""
+    position: int
+    """How far the WAL was flushed. Since 0.1.0."""
+    started: str
+    """When the server was started, if it withholds one of those three. Since 0.4.0."""
+    database: str
+    """The database's name. Since 0.1.0."""
+    database_oid: int
+    """Another database of the same name has another. Since 0.1.0."""
+    schema: str | None
+    """The schema of the table; None while there is no table. Since 0.1.0."""
+    table_oid: int | None
+    """Another table of the same name has another. Since 0.2.0."""
+
+    # Cassandra.
+    cluster_name: str
+    """The cluster's name. Since 0.1.0."""
+    partitioner: str
+    """Its partitioner. Since 0.1.0."""
+    host_ids: list[str]
+    """The ids of its nodes. Since 0.1.0."""
+    keyspace: str
+    """The service's keyspace. Since 0.1.0."""
+    table_id: str | None
+    """The id of the table; None while there is none. Since 0.1.0."""
+
 
 _SAME = {
     "postgres": ("system_identifier", "timeline", "database", "database_oid", "schema", "table"),

@@ -14,9 +14,10 @@ from ..proofs import Guard
 from ..refusal import Refusal
 from ..run.holder import holder_gone, holder_lives, refuse_suspended
 from ..run.operation import Caller, Result, operation
-from ..stores.interface import Record, Store
+from ..stores.interface import Store
 from ..stores.lock import describe, must_take, next_epoch, noted, released_by, require_guard
 from ..stores.opening import open_store
+from ..stores.record import Record
 
 ARGUMENT_SPEC = {
     "kvs": KVS,

@@ -106,5 +106,5 @@ def describe_store(store: Store) -> dict:
         "record_at_risk": risk and {"found": risk.found, "do": risk.do},
         "replication": [asdict(finding) for finding in store.replication()],
         "filled": store.filled_table() if state.bound is None and state.backup is None else None,
-        "record": record and {"epoch": record.epoch, "holder": record.holder, **record.document},
+        "record": record and record.flat(),
     }

@@ -13,8 +13,8 @@ import os
 from collections.abc import Iterator
 
 from ..refusal import Refusal
-from ..stores.interface import Record
 from ..stores.lock import describe, must_take, next_epoch
+from ..stores.record import Holder, Record
 from .record import write
 
 NAME = "run.json"
@@ -69,7 +69,7 @@ def release(root: str, run_id: str, check_mode: bool) -> bool:
         return held
 
 
-def _has(holder: dict | None, run_id: str) -> bool:
+def _has(holder: Holder | None, run_id: str) -> bool:
     return holder is not None and holder["run_id"] == run_id
 
 

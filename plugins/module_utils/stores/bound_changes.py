@@ -13,7 +13,8 @@ from typing import NamedTuple
 from ..bound import ACTIVE, StoreState, out_of_range
 from ..proofs import Guard, guard_of, require_offline, require_timelock
 from ..refusal import CODES, Refusal
-from .interface import Change, Record, Store
+from .interface import Change, Store
+from .record import Record
 
 
 class Proofs(NamedTuple):

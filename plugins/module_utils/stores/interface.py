@@ -9,9 +9,11 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from ..bound import StoreState
+from ..identity import Identity
 from ..proofs import Guard
 from ..refusal import Refusal
 from .punch import ROWS_OF_A_TIME, ROWS_OF_MINUTES, Punch, millis_of, newest_of
+from .record import Document, Holder, Record
 
 STORE_AWAY = "kvs-unreachable"
 """The code of a refusal that may pass by itself."""
@@ -87,23 +89,6 @@ class Untried(Refusal):
 
 
 @dataclass(frozen=True)
-class Record:
-    """The row of a service in the schema or keyspace ``atlasdb_timelock`` of its own key-value service.
-
-    ``epoch`` grows with each run that takes the lock. ``holder`` is the run that has it, or None. ``document``
-    is what the runs wrote down: intent, identities, numbers seen.
-    """
-
-    epoch: int
-    holder: dict | None
-    document: dict
-
-    def highest(self) -> int:
-        """The largest number on record, 0 where there is none."""
-        return max([0] + [int(number) for number in self.document.get("numbers", {}).values()])
-
-
-@dataclass(frozen=True)
 class LoginState:
     """The state of a login of the key-value service.
 
@@ -145,7 +130,7 @@ class Store:
     ends_sessions = False
     """Whether shutting out a login ends its sessions. Otherwise they stay open without any rights."""
 
-    def identity(self) -> dict:
+    def identity(self) -> Identity:
         """The values that identify this key-value service: see the module identity.
 
         Raises Refusal ``kvs-identity`` for a standby.
@@ -279,7 +264,7 @@ class Store:
         raise NotImplementedError
 
     def take_lock(
-        self, holder: dict, service: str, take_over: str | None, above: int = 0, planned: int | None = None
+        self, holder: Holder, service: str, take_over: str | None, above: int = 0, planned: int | None = None
     ) -> Record:
         """Take the lock for ``holder``, with the next epoch, above ``above``; a no-op if it has the lock.
 
@@ -288,7 +273,7 @@ class Store:
         """
         raise NotImplementedError
 
-    def note(self, guard: Guard, changes: dict, release: bool) -> Record:
+    def note(self, guard: Guard, changes: Document, release: bool) -> Record:
         """Write ``changes`` into the record's document, and give the lock back where ``release`` is set.
 
         Numbers only grow. Raises Refusal ``operator-lock-lost`` unless ``guard`` has the lock.

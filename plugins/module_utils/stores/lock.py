@@ -8,13 +8,13 @@ from __future__ import annotations
 
 from ..proofs import Guard
 from ..refusal import Refusal
-from .interface import Record
+from .record import Document, Holder, Record, Tenure
 
 
 class OperatorLocked(Refusal):
     """Another run has the lock: ``holder`` says which."""
 
-    def __init__(self, found: str, holder: dict):
+    def __init__(self, found: str, holder: Holder):
         super().__init__("operator-locked", found)
         self.holder = holder
 
@@ -22,7 +22,7 @@ class OperatorLocked(Refusal):
         return {**super().result(), "holder": self.holder}
 
 
-def describe(holder: dict | None) -> str:
+def describe(holder: Holder | None) -> str:
     """Who holds the lock, as words."""
     if not holder:
         return "nobody"
@@ -78,12 +78,12 @@ def require_guard(record: Record | None, guard: Guard | None) -> None:
         )
 
 
-def released_by(guard: Guard) -> dict:
+def released_by(guard: Guard) -> Tenure:
     """The value of ``released`` in a record after ``guard`` has released the lock."""
     return {"run_id": guard.run_id, "epoch": guard.epoch}
 
 
-def noted(record: Record, guard: Guard, changes: dict, release: bool) -> Record:
+def noted(record: Record, guard: Guard, changes: Document, release: bool) -> Record:
     """``record`` with ``changes`` written into its document, by ``guard``. A number on record only grows."""
     document = record.document
     numbers = dict(document.get("numbers", {}))

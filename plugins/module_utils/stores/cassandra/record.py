@@ -20,7 +20,7 @@ import uuid
 from ...proofs import Guard
 from ...refusal import Refusal
 from .. import lock
-from ..interface import Record
+from ..record import Document, Holder, Record
 from . import cluster as cassandra_cluster
 from .connection import CassandraConnection
 from .rights import RECORD_KEYSPACE, missing_rights
@@ -67,7 +67,7 @@ class CassandraRecord:
         """See Store.record."""
         return self._find() if self._exists() else None
 
-    def take_lock(self, holder: dict, service: str, take_over: str | None, above: int, planned: int | None) -> Record:
+    def take_lock(self, holder: Holder, service: str, take_over: str | None, above: int, planned: int | None) -> Record:
         """See Store.take_lock."""
         self._prepare()
 
@@ -79,7 +79,7 @@ class CassandraRecord:
 
         return self._settled(attempt)
 
-    def note(self, guard: Guard, changes: dict, release: bool) -> Record:
+    def note(self, guard: Guard, changes: Document, release: bool) -> Record:
         """See Store.note. A repeated release by the same guard succeeds without a change."""
 
         def attempt(before: Record | None) -> Record | None:

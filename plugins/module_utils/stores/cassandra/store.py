@@ -32,12 +32,12 @@ from ..interface import (
     LoginChange,
     LoginState,
     Obstacle,
-    Record,
     Store,
     Trial,
     Untried,
     unseen,
 )
+from ..record import Document, Holder, Record
 from . import cluster as cassandra_cluster, punch as cassandra_punch, row as cassandra_row, thrift as cassandra_thrift
 from .connection import THRIFT_PORT, CassandraConnection, NotUnderstood, Unsettled
 from .login import CassandraLogins
@@ -234,11 +234,11 @@ class CassandraStore(Store):
         return self._record.read()
 
     def take_lock(
-        self, holder: dict, service: str, take_over: str | None, above: int = 0, planned: int | None = None
+        self, holder: Holder, service: str, take_over: str | None, above: int = 0, planned: int | None = None
     ) -> Record:
         return self._record.take_lock(holder, service, take_over, above, planned)
 
-    def note(self, guard: Guard, changes: dict, release: bool) -> Record:
+    def note(self, guard: Guard, changes: Document, release: bool) -> Record:
         return self._record.note(guard, changes, release)
 
     def login(self, login: str) -> LoginState | None:

@@ -4,24 +4,33 @@
 
 """The clients of a PostgreSQL database behind a pooler: the pooler's clients, and whoever goes past it.
 
-A pooler is described by ``ports``, the ports that it serves on each of its hosts, and by ``idle``: the sessions, by
-``user`` and perhaps ``application``, that it may keep although nobody looks at its clients. It has ``consoles`` instead
-if it lists its clients itself. A probe is as in clients.sessions, with the ``servers`` of its host.
-
-Under ``spare`` are the ``ports`` and ``consoles`` of the database's other poolers, which no node is seen to use.
+A probe is as in clients.sessions, with the ``servers`` of its host.
 """
 
 from __future__ import annotations
 
 import ipaddress
 from collections.abc import Mapping, Sequence
-from typing import NamedTuple
+from typing import NamedTuple, TypedDict
 
 from ...addresses import split
 
 GROUP = "postgres_poolers"
 PGBOUNCER = "pgbouncer"
 _LOCAL_SOCKET = -1
+
+
+class Pooler(TypedDict, total=False):
+    """Where a pooler's clients are seen. The record holds one, so each field names the release that brought it."""
+
+    ports: dict[str, list[int]]
+    """The ports that it serves on each of its hosts. Since 0.3.0."""
+    idle: list[dict[str, str]]
+    """The sessions, by ``user`` and perhaps ``application``, that it may keep though nobody looks. Since 0.3.0."""
+    consoles: list[str]
+    """The endpoints at which it lists its clients itself, if it does. Since 0.3.0."""
+    spare: Pooler
+    """The ``ports`` and ``consoles`` of the database's other poolers, which no node is seen to use. Since 0.4.0."""
 
 
 class PoolerHost(NamedTuple):

@@ -14,7 +14,7 @@ import json
 from ...proofs import Guard
 from ...refusal import Refusal
 from .. import lock
-from ..interface import Record
+from ..record import Document, Holder, Record
 from .withheld import rows_of
 
 SCHEMA = "atlasdb_timelock"
@@ -108,7 +108,7 @@ def of_nodes(cursor, nodes: list) -> list:
 
 
 def take_lock(
-    cursor, key: str, holder: dict, service: str, take_over: str | None, above: int, planned: int | None
+    cursor, key: str, holder: Holder, service: str, take_over: str | None, above: int, planned: int | None
 ) -> Record:
     """See Store.take_lock."""
     if not oid(cursor):
@@ -134,7 +134,7 @@ def take_lock(
     return read(cursor, key)
 
 
-def note(cursor, key: str, guard: Guard, changes: dict, release: bool) -> Record:
+def note(cursor, key: str, guard: Guard, changes: Document, release: bool) -> Record:
     """See Store.note. A repeated release by the same guard succeeds without a change."""
     record = read(cursor, key, keep=True)
     if release and record and not record.holder and record.document.get("released") == lock.released_by(guard):

@@ -29,12 +29,12 @@ from ..interface import (
     LoginChange,
     LoginState,
     Obstacle,
-    Record,
     Standby,
     Store,
     Trial,
     unseen,
 )
+from ..record import Document, Holder, Record
 from ..session_names import describe_sessions
 from . import (
     login as postgres_login,
@@ -270,7 +270,7 @@ class PostgresStore(Store):
         return self._connection.read(lambda cursor: postgres_record.read(cursor, self._found_key(cursor)))
 
     def take_lock(
-        self, holder: dict, service: str, take_over: str | None, above: int = 0, planned: int | None = None
+        self, holder: Holder, service: str, take_over: str | None, above: int = 0, planned: int | None = None
     ) -> Record:
         def work(cursor) -> Record:
             place = self._place(cursor)
@@ -285,7 +285,7 @@ class PostgresStore(Store):
 
         return self._repeatable(work)
 
-    def note(self, guard: Guard, changes: dict, release: bool) -> Record:
+    def note(self, guard: Guard, changes: Document, release: bool) -> Record:
         return self._repeatable(
             lambda cursor: postgres_record.note(cursor, self._found_key(cursor), guard, changes, release)
         )

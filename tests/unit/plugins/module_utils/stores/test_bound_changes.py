@@ -21,7 +21,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.bound_chan
     require_restorable,
     require_usable,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import Record
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.record import Record
 from hypothesis import HealthCheck, given, settings, strategies as st
 
 # A machine that is busy with other tests is slow, and no mistake of ours.

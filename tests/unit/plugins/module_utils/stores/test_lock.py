@@ -9,13 +9,13 @@ from __future__ import annotations
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import Record
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.lock import (
     OperatorLocked,
     must_take,
     noted,
     require_guard,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.record import Record
 from hypothesis import HealthCheck, given, settings, strategies as st
 
 # A machine that is busy with other tests is slow, and no mistake of ours.
