@@ -27,7 +27,7 @@ from ..planning.ways_out import ABORT, RESUME
 from ..proofs import boot_id
 from ..refusal import Refusal
 from ..route import INTO_KUBERNETES, Viewpoint, current_route, looking_from
-from ..run.holder import holder_gone, is_young, refuse_suspended
+from ..run.holder import holder_gone, holder_lives, is_young, refuse_suspended
 from ..run.operation import Caller, Result, operation
 from ..stores.clients.pgbouncer import read_console
 from ..stores.clients.sessions import STORE, sessions_of
@@ -128,6 +128,7 @@ def fleet_plan(caller: Caller, **params: Any) -> Result:
         "servers": params["servers"],
         "take_over": params["take_over"],
         "holder_gone": lambda holder: holder["run_id"] == params["own_run"] or holder_gone(holder),
+        "holder_lives": holder_lives,
         "is_young": is_young,
         "refuse_suspended": refuse_suspended,
         "known_clients": params["known_clients"],

@@ -326,6 +326,7 @@ class Request:
     highest_issued: str | None
     take_over: str | None
     holder_gone: Callable[[dict], bool]
+    holder_lives: Callable[[dict], bool]
     is_young: Callable[[dict], bool]
     refuse_suspended: Callable[[dict, str], Refusal | None]
     known_clients: tuple

@@ -62,8 +62,8 @@ def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dic
     belong to the service), ``named`` (see disputed_nodes) and ``look`` (the result of client_config_info, or None).
     ``stores`` has what was read of each service's store, and its ``known_clients``; ``timelock`` the same of TimeLock.
     ``settings``: ``playing`` (hosts of the play), ``servers``, ``take_over``, ``holder_gone``, ``is_young`` (a lock),
-    ``refuse_suspended``, ``known_clients`` (addresses and networks), ``kept`` (the plan that is to be applied, or
-    None), ``skip_refused``,
+    ``holder_lives``, ``refuse_suspended``, ``known_clients`` (addresses and networks), ``kept`` (the plan that is to be
+    applied, or None), ``skip_refused``,
     ``server_version`` (TimeLock's, or None), ``repair`` (whether what was done by hand is to be repaired),
     ``direction`` (MIGRATE, REVERSE, RENAME or NEW_LIST), ``rename_to`` (the new namespace, for RENAME),
     ``rehearsal`` (WHOLE or ROLLING, if a migration is only rehearsed),
@@ -172,8 +172,11 @@ def _as_way_out(service: Service, plan: dict, settings: dict) -> dict:
     way_out, choice = settings["way_out"], choose(settings["way_out"], service, settings["highest_issued"])
     plan = {**plan, "choice": choice and choice._asdict()}
     is_at_rest = service.state and not (service.run_is_at_it or status_of(ServicePlan.of(plan))["alarming"])
-    if choice is None and not is_at_rest:
-        return {**plan, "todo": REFUSED, "refusals": plan["refusals"] or plan["drifted"], "diffs": {}}
+    if choice is None and (service.record.unfinished or not is_at_rest):
+        found = f"The store of {service.name} was invalidated, which its unfinished run was not to do."
+        overtaken = Refusal("plan-stale", found, "Find who has done that, and whether a node was started since.")
+        refusals = plan["refusals"] or plan["drifted"] or [overtaken.result()]
+        return {**plan, "todo": REFUSED, "refusals": refusals, "diffs": {}}
     if choice is None and service.request.starts_only and plan["todo"] == NOTHING:
         return plan  # The nodes have come up meanwhile.
     if choice is None:
@@ -206,6 +209,7 @@ def _request(node: dict, settings: dict, choice: Choice, reasons: dict, others: 
         resolve=settings["resolve"],
         take_over=settings["take_over"],
         holder_gone=settings["holder_gone"],
+        holder_lives=settings["holder_lives"],
         is_young=settings["is_young"],
         refuse_suspended=settings["refuse_suspended"],
         server_version=settings["server_version"],

@@ -15,9 +15,10 @@ from ..printable import limit_to
 from ..refusal import Refusal
 from .checks.manual_migration import needed_repair
 from .checks.node_checks import DOWN
+from .checks.record_checks import refuse_locked
 from .facts import EMBEDDED_MODES, HELD, MOVES, NEW_LIST, RENAME, REVERSE, ROLLING, WAS_PUT_BACK, Service
 from .service import plan_service
-from .ways_out import ABORT, RESUME, Choice, asking, choose, number_to_vouch_for
+from .ways_out import ABORT, RESUME, Choice, asking, choose, number_to_vouch_for, timelock_is_away
 
 NUMBER = "NUMBER"
 """Stands in a command for the number that only the operator can name for a lost TimeLock."""
@@ -58,6 +59,8 @@ def next_command(service: Service, plan: Mapping[str, Any], found: Sequence[Refu
     if service.state is None:
         is_held = any(node.mode == HELD for node in service.nodes)
         return Next(_for(service, f"{RESUME}.yml") if is_held else None, plan["refusals"])
+    if service.holder and service.request.holder_lives(service.holder):
+        return Next(refusals=[refuse_locked(service, service.holder).result()])
     wanted = _wanted(service)
     if wanted is None:
         return Next(again=accepted(_given_up(service)))
@@ -72,7 +75,8 @@ def _wanted(service: Service) -> Call | None:
     record = service.record
     resume = _way_out(service, ABORT if record.is_being_put_back else RESUME)
     if record.unfinished:
-        return resume
+        repairs = bool(needed_repair(service))
+        return resume or Call(_for(service, "repair.yml" if repairs else "migrate.yml"), Choice(repair=repairs))
     if resume:
         return resume if any(node.is_down or node.mode == HELD for node in service.nodes) else None
     if record.get("rehearsal") and service.state == ACTIVE and _has_failed(service):
@@ -109,8 +113,7 @@ def _fallbacks(service: Service, wanted: Call, is_stuck: bool) -> Iterator[Call 
     yield _rollback(service)
     # A TimeLock that only the controller does not reach is not lost.
     is_used = any(node.runs_on_timelock and node.healthy for node in service.nodes)
-    is_missing = service.timelock.refusals or service.namespace not in service.timelock.namespaces
-    if wanted.choice.highest_issued is None and is_missing and not is_used:
+    if wanted.choice.highest_issued is None and timelock_is_away(service) and not is_used:
         yield _rollback(service, "")
         yield _rollback(service, NUMBER)
 

@@ -75,7 +75,7 @@ def plan_service(service: Service, inventory_refusals: Iterable[Refusal | str]) 
         **_seen(service),
         **_run(present, course, todo),
         **_sides(service, present, course),
-        **_keys_of_procedure(service),
+        **_keys_of_procedure(service, present),
         **_said(service, refusals, notes),
     }
 
@@ -194,7 +194,7 @@ def _fence(service: Service) -> dict | None:
     return {"old": look["old"], "new": look["new"]} if look.get("new") else None
 
 
-def _keys_of_procedure(service: Service) -> dict:
+def _keys_of_procedure(service: Service, present: Service) -> dict:
     """The plan's keys that apply to only one way, and are unset on the others."""
     found: dict = {
         "namespace": service.namespace,
@@ -204,7 +204,8 @@ def _keys_of_procedure(service: Service) -> dict:
     }
     record = service.record
     if service.request.direction == REVERSE:
-        found["highest_issued"] = reverse.highest_issued(service)
+        # This is the number that the checks have accepted, and they see only the nodes that are present.
+        found["highest_issued"] = reverse.highest_issued(present)
         found["highest_proved"] = reverse.proved_highest(service) is not None
         # The nodes elect a leader, and any of them may be the one that does not start.
         found["start_first"] = service.names

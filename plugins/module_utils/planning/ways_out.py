@@ -41,7 +41,7 @@ def asking(service: Service, choice: Choice) -> Service:
 
 
 def choose(way_out: str, service: Service, highest_issued: str | None = None) -> Choice | None:
-    """The choice of RESUME or ABORT; None if that has nothing to do, or the store was not read.
+    """The choice of RESUME or ABORT; None if that has nothing to do, cannot do it, or the store was not read.
 
     ``highest_issued`` is given if the operator says that TimeLock is lost, and is empty if no number is named.
     """
@@ -58,10 +58,11 @@ def _to_resume(service: Service, highest_issued: str | None) -> Choice | None:
         return _rollback(service, highest_issued)
     if record.began == RENAME:
         return Choice(RENAME, rename_to=record.get("rename_to"))
-    if record.began == MIGRATE and record.get("rehearsal") and service.state == ACTIVE:
-        return Choice(rehearsal=record.get("rehearsal"))
     if record.began == MIGRATE:
-        return Choice(repair=bool(needed_repair(service)))
+        begun = Choice(repair=bool(record.get("repair")), rehearsal=record.get("rehearsal"))
+        # Only another procedure can go on from a store that somebody else has invalidated.
+        is_overtaken = (needed_repair(service) and not begun.repair) or (begun.rehearsal and service.invalidated)
+        return None if is_overtaken else begun
     # The inventory's list may be one that no run has begun to bring.
     if _list_begun(service) == in_order(list(service.request.servers)):
         return Choice(NEW_LIST)
@@ -90,8 +91,8 @@ def _to_abort(service: Service, highest_issued: str | None) -> Choice | None:
 
 def _rollback(service: Service, highest_issued: str | None) -> Choice:
     """It does without a TimeLock that is away where nobody has to vouch for a number."""
-    if highest_issued is None and _is_away(service) and not number_to_vouch_for(service):
-        highest_issued = _number_on_record(service) or (None if highest_known(service) is None else "")
+    if not highest_issued and timelock_is_away(service) and not number_to_vouch_for(service):
+        highest_issued = _number_on_record(service) or (highest_issued if highest_known(service) is None else "")
     return Choice(REVERSE, highest_issued=highest_issued)
 
 
@@ -102,7 +103,7 @@ def number_to_vouch_for(service: Service) -> str | None:
     or where no node was ever on TimeLock.
     """
     is_proved = service.record.get("highest_proved") and len(service.embedded) == len(service.read)
-    return _number_on_record(service) if _is_away(service) and not (service.live or is_proved) else None
+    return _number_on_record(service) if timelock_is_away(service) and not (service.live or is_proved) else None
 
 
 def _number_on_record(service: Service) -> str | None:
@@ -110,7 +111,8 @@ def _number_on_record(service: Service) -> str | None:
     return str(number) if number and service.record.began == REVERSE else None
 
 
-def _is_away(service: Service) -> bool:
+def timelock_is_away(service: Service) -> bool:
+    """Whether TimeLock does not answer as it should, or lacks the service's namespace."""
     return bool(service.timelock.refusals) or service.namespace not in service.timelock.namespaces
 
 

@@ -60,14 +60,16 @@ def advice_after_lost_rename(service: Service) -> str | None:
 
 def check_not_locked(service: Service, _course: Course) -> list:
     """A refusal while another run holds the service."""
-    holder = service.holder
-    if holder is None:
-        return []
+    return [refuse_locked(service, service.holder)] if service.holder else []
+
+
+def refuse_locked(service: Service, holder: dict) -> Refusal:
+    """The refusal that names the ``holder`` of the service's lock."""
     found = (
         f"The service {service.name} is held by run {holder['run_id']} of {holder['user']} on {holder['host']} since"
         f" {holder['since']}."
     )
-    return [service.request.refuse_suspended(holder, found) or Refusal("operator-locked", found)]
+    return service.request.refuse_suspended(holder, found) or Refusal("operator-locked", found)
 
 
 def check_same_store(service: Service, course: Course) -> list:
@@ -106,7 +108,7 @@ def check_holds_have_a_run(service: Service) -> list:
     return refusals
 
 
-_GO_ON = f"Run {SERVER_LIST} again, which gives it the new list and starts it."
+_GO_ON = "Finish what that run began, which gives the node the new list and starts it."
 
 
 def _other_store(service: Service) -> Refusal | None:

@@ -79,7 +79,7 @@ def check_own_migration(service: Service, _course: Course) -> list:
 
 _MAY_MIGRATE = (
     "a node was started to migrate itself, and may do so at any time: no other may have its old configuration, so"
-    " release none by hand. migrate.yml ends it."
+    " release none by hand. resume.yml ends it."
 )
 _STOP_IT = (
     "Stop it now, and see that its process is gone. Then say so in timelock_accept_unproven: see 'Nodes on"

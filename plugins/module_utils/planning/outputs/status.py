@@ -271,7 +271,7 @@ def _way_out(service: ServicePlan, wrong: list) -> dict:
     alarms = [one for code in wrong for one in service.findings if one["code"] == code]
     # A command that the plan accepts outranks what refuses a migration, such as a list that only some nodes have.
     command = step.do or (step.again if service.refusals else None)
-    refusals = step.refusals if command else service.findings
+    refusals = step.refusals if command else step.refusals or service.findings
     first = next(iter([*alarms, *sorted(refusals, key=lambda refusal: refusal["code"] == DOWN)]), None)
     # What follows such a state depends on how it is fixed.
     is_open = bool(alarms and step.refusals)

@@ -66,7 +66,7 @@ NO_ADVICE = (
     "goes on or puts everything back", "status.yml says that the store", "status.yml says how to go on",
     "status.yml reads them again",
     "run server_list.yml when this run has ended", "repair.yml brings it there", ". repair.yml does the rest",
-    "migrate.yml does not need it", "run migrate.yml before it starts", "migrate.yml ends it",
+    "migrate.yml does not need it", "run migrate.yml before it starts", "resume.yml ends it",
     "rehearse.yml measures it", "rehearse.yml does that", "another run has begun with it",
     "server_list.yml brings the inventory", "migrate.yml takes it to TimeLock afterwards", "reverse.yml rolls it back",
 )  # fmt: skip

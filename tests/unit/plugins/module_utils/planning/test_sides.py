@@ -123,3 +123,13 @@ def test_a_rollback_leaves_nodes_without_a_former_file_held_if_the_others_can_el
 
     planned = plan(("timelock",) * 3, INVALIDATED, {"unfinished": False, "holder": None}, REVERSE, add_later)
     assert (planned["todo"], list(planned["nodes_left_out"]), planned["nodes_to_stop"]) == (todo, left_out, NAMES)
+
+
+@pytest.mark.parametrize("store", [INVALIDATED, live])
+@pytest.mark.parametrize("asked", [REVERSE, {"way_out": "resume"}])
+def test_a_rollback_from_a_lost_timelock_goes_on_with_its_number_though_a_node_is_absent(store, asked):
+    record = {**REVERSE, **noted(HELD, HELD, HELD), "highest_issued": "9000000"}
+    asked = {**asked, "highest_issued": ""}
+    choice = plan(EMBEDDED_HELD, store, record, {**asked, "choices": {}}).get("choice")
+    planned = plan(EMBEDDED_HELD, store, record, {**asked, "choices": {"orders": choice}})
+    assert (course_of(planned), planned["highest_issued"]) == (ON, "9000000")

@@ -28,6 +28,8 @@ from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planni
     THERE,
     codes,
     plan,
+    settings_of,
+    status_for,
 )
 
 ACTIVE, INVALIDATED = fleets.store, fleets.invalidated
@@ -149,3 +151,38 @@ def test_a_command_names_the_group_that_has_just_the_nodes_of_the_service():
     planned = plan_fleet(nodes, {"orders": ACTIVE(record=fleets.record(), sessions=[])}, THERE, fleets.settings())
     assert planned["services"]["orders"]["todo"] in MOVES
     assert planned["services"]["orders"]["next"]["do"] == "resume.yml --limit orders"
+
+
+def misplaced(record):
+    return INVALIDATED(code="bound-manual-backup", reason="The backup is in another column.", record=record)
+
+
+@pytest.mark.parametrize(
+    ("store", "record", "code", "playbook"),
+    [
+        (misplaced, {}, "bound-manual-backup", "repair.yml"),
+        (misplaced, {"rehearsal": "whole"}, "bound-manual-backup", "repair.yml"),
+        (INVALIDATED, {"rehearsal": "whole", "namespace": None}, "timelock-namespace-used", "repair.yml"),
+        (INVALIDATED, {"rehearsal": "whole"}, "plan-stale", "migrate.yml"),
+    ],
+)
+def test_resume_begins_no_repair_or_migration_with_a_store_that_was_invalidated_by_hand(store, record, code, playbook):
+    refused = plan(HELD, store, record, way_out="resume")
+    assert (refused["todo"], codes(refused)[:1]) == ("refused", [code])
+    assert refused["next"]["do"] == f"{playbook} --limit {','.join(NAMES)}"
+    settled = {"accept_unproven": "looked", **settings_of(refused["next"]["do"])}
+    timelock = fleets.TIMELOCK if "namespace" in record else THERE
+    assert plan(HELD, store, record, timelock, **settled)["todo"] == "migrate"
+
+
+@pytest.mark.parametrize(
+    "state",
+    [(HELD, ACTIVE, {}), (HELD_ON_TIMELOCK, INVALIDATED, REVERSING), (DEAD, INVALIDATED, {"unfinished": False})],
+)
+def test_no_command_is_named_while_the_run_that_has_the_lock_is_seen_to_live(state):
+    def status(lives):
+        return status_for(plan(*state, holder_gone=lambda _holder: False, holder_lives=lambda _holder: lives))
+
+    assert [status(True)[key] for key in ("do", "then", "otherwise")] == ["see operator-locked", None, None]
+    # A run on another machine may have died, and the refusal says what to add to the command then.
+    assert status(False)["do"] == "see operator-locked" and status(False)["then"].startswith("resume.yml")
