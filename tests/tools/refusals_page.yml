@@ -146,29 +146,18 @@ Where timestamps come from:
   config-other-timelock: |
     *Plan, status.* One of these:
 
-    - *A node names other TimeLock servers, or other TLS settings, than the inventory.* Two clusters have two counters,
-      so find out which one is right before you change either. If the lists share a server, they mean one cluster and no
-      timestamp is in danger: correct the inventory, or [bring its list to the
-      nodes](runbook.md#another-list-of-timelocks-servers). An unfinished run only notes that. If the nodes' own
-      TimeLock is gone for good, see [TimeLock is lost](runbook.md#timelock-is-lost).
-    - *A rollback did not end, and the list has none of the servers with which it began.* Only that TimeLock knows what
-      it gave out. Name its servers again.
-    - *A node names another namespace than the record.* It may be given timestamps that were issued before. Stop it at
-      once, find who changed its file, and give it the namespace on record. Then see [TS was too
-      small](runbook.md#ts-was-too-small-and-clients-have-started). If the message says that the record is older than
-      the node's last run, the service may have been renamed since: the reports of its runs say to what.
+    - *A node names other TimeLock servers, or other TLS settings, than the inventory.* Two clusters have two counters.
+      Lists that share a server mean one cluster, and no danger: correct the inventory, or run `server_list.yml`. If the
+      nodes' own TimeLock is gone for good, see [TimeLock is lost](runbook.md#timelock-is-lost).
+    - *A rollback did not end, and the list has none of the servers with which it began.* Name them again.
+    - *A node names another namespace than the record.* Stop it at once, give it the namespace on record, and see [TS
+      was too small](runbook.md#ts-was-too-small-and-clients-have-started). If the record is older than the node's last
+      run, the service may have been renamed since: the reports of its runs say to what.
   config-drifted: |
     *Status, end of a run.* A node was moved to TimeLock, and has an older configuration again, mostly from
-    configuration management. What to do depends on what else the message says:
-
-    - *Nothing else*: no timestamp is in danger, but the node will not serve after its next start. `migrate.yml` brings
-      it back.
-    - *The store is a copy of before*: the node issues timestamps that TimeLock has issued. Stop every node, and see
-      [Somebody restored a backup](runbook.md#somebody-restored-a-backup).
-    - *The node has the namespace that a rename has left, or nodes run with different namespaces* (plan too): they issue
-      the same timestamps twice. Stop them all, and see [TS was too
-      small](runbook.md#ts-was-too-small-and-clients-have-started). If a rename did not end, type what `status.yml`
-      names once they are down.
+    configuration management. It will not serve after its next start. If the store is a copy of before, or the node has
+    the namespace that a rename has left, timestamps are issued twice: see [Status says
+    wrong](runbook.md#status-says-wrong).
   node-on-old-service: |
     *Status.* The store is invalidated, and a node still issues the rest of its block, up to 1,000,000 timestamps. If
     its file is for TimeLock already, it was not restarted since: stop it, see that its process is gone, and start it.
@@ -189,8 +178,8 @@ Where timestamps come from:
 The store:
   kvs-unreachable: |
     *Plan, window.* The store does not answer, has too few replicas up, or has an error that may pass by itself. Or the
-    controller lacks [the files to verify its certificate](inventory.md#tls). In the window the nodes [stay
-    held](runbook.md#the-store-cannot-be-read) until it can be read.
+    controller lacks [the files to verify its certificate](inventory.md#tls). In the window a run waits for
+    `timelock_store_timeout`. Then the nodes stay held: nobody knows whether the old timestamp service still counts.
   kvs-rejected: |
     *Plan, prepare, window.* The store answers with an error that does not pass by itself, such as that of a trigger, a
     constraint or a full disk. The message has the server's words, and the run does not wait. Or the service's sessions
@@ -203,8 +192,8 @@ The store:
     *On Cassandra.* The keyspace `atlasdb_timelock` has fewer copies than the service's, so the lock and the numbers of
     a run could be lost. Do both the `ALTER KEYSPACE` and the repair of the message: new copies are empty until then.
   kvs-standby-away: |
-    *Plan, window, on PostgreSQL.* Too few synchronous standbys are connected, or one does not confirm a commit: see
-    [the runbook](runbook.md#a-synchronous-standby-is-away).
+    *Plan, window, on PostgreSQL.* Too few synchronous standbys are connected, or one does not confirm a commit. After the
+    invalidation the nodes stay held. Do not fail over: the primary may be alone with the change.
   kvs-published: |
     *On PostgreSQL.* A publication would send a subscriber the new table of records, or in a rollback a column of the
     timestamp table, that it lacks. It would stop there, and its slot would keep all of the server's log. The message
@@ -225,14 +214,9 @@ The store:
 
 The fence:
   fence-login: |
-    The login in `atlasdb_kvs_new_login` cannot replace the service's own. [Privileges](privileges.md#the-fence) says
-    how to make it.
-
-    - It is the same one, does not get in, finds other tables, or lacks rights. Or the old login is shut out already.
-    - *On PostgreSQL* each node tries it too. A pooler may not know it, or log in as one user for all. `pg_hba.conf` may
-      lack a line for the node.
-    - *On Cassandra* nobody could see that the old login is shut out: a node of the cluster is down, or the old password
-      is encrypted or wrong. Give it as `service_login` in `atlasdb_kvs_overrides`.
+    The login in `atlasdb_kvs_new_login` cannot replace the service's own: it is the same one, finds other tables, lacks
+    [rights](privileges.md#the-fence), or does not get in, from the controller or a node. Or the old login is shut out
+    already. Or nobody could see [on Cassandra](inventory.md#postgresql-with-a-fence) that it is.
   fence-denied: |
     The collection cannot shut the old login out, or let it in again. It uses that very login, or lacks rights that the
     message names.
@@ -286,7 +270,7 @@ The bound:
   bound-moved: |
     *Window.* The bound changed while every node was down. If it rose, a client is alive. Nothing is lost, and the
     service is put back. If it fell, somebody put an older copy of the store in its place: see [the
-    runbook](runbook.md#the-store-is-older-than-it-was).
+    runbook](runbook.md#the-store-is-another-one).
 
 TimeLock:
   timelock-unreachable: |
@@ -399,10 +383,10 @@ The nodes and their proofs:
     minute more, and starts the node again when that process has ended.
   node-unhealthy: |
     *After the invalidation, or while putting back.* A node does not serve after its start, or has stopped serving
-    before the end of the run: see [the runbook](runbook.md#a-node-does-not-serve-after-its-start).
+    before the end of the run. No data are in danger. Never give it its old configuration back by hand: with the store
+    invalidated it fails, or starts and hangs.
   node-not-on-timelock: |
-    *After the invalidation.* A node runs, and has no connection to TimeLock, or takes no timestamps there: see [the
-    runbook](runbook.md#a-node-does-not-serve-after-its-start).
+    *After the invalidation.* A node runs, and has no connection to TimeLock, or takes no timestamps there.
   port-still-open: |
     *Window.* The service's process is gone, and something listens on its port: a second process of the service, or
     something that would keep the node from starting.
@@ -456,8 +440,8 @@ Workloads on Kubernetes:
     The login lacks a right, which the message names, or is not logged in. During a run, an admission policy of the
     cluster may also deny a change.
   workload-managed: |
-    Something would undo the hold: an operator that owns the workload or its configuration, or Argo CD, Flux or KEDA.
-    Pause such a tool, and name it in `atlasdb_kubernetes_paused`.
+    Something would undo the hold: an operator that owns the workload or its configuration, or Argo CD, Flux, KEDA,
+    External Secrets or Config Sync. Pause such a tool, and name it in `atlasdb_kubernetes_paused`.
   workload-rollout: |
     Not all pods have the latest template, a pod is being deleted, or the rollout is paused or has a partition.
   workload-unsupported: |
