@@ -1,10 +1,11 @@
 ---
 security_fixes:
   - >-
-    Kubernetes - with 0.4.0, timestamps could go back on a Deployment of one replica whose strategy is not ``Recreate``,
-    if something such as Reloader answered a run's write to the configuration with a rollout. Two embedded pods then
-    served at once, after a rehearsal, a put back or a rollback. A run now sets ``Recreate`` first, and leaves it so
-    unless the service ends on TimeLock. To tell whether it happened, see ``docs/upgrades.md``.
+    Kubernetes - 0.4.0 could make timestamps go back, in a run that ended without a warning. It took a Deployment of one
+    replica, without a leader block or the strategy ``Recreate``, that something such as Reloader restarts when its
+    configuration changes. After a rehearsal, a put back or a rollback, two embedded pods then served at once. To tell
+    whether that happened, look in ``kubectl get replicasets`` for one that was made around the end of such a run, and
+    see ``docs/upgrades.md``. A run now sets ``Recreate`` first, and leaves it so unless the service ends on TimeLock.
   - >-
     Kubernetes - a pod that the control plane had failed counted as ended without its kubelet's word, and the hold was
     proved from the run's own write.
