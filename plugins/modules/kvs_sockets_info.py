@@ -123,7 +123,7 @@ import time
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils.node.module_base import run_module
-from ..module_utils.node.processes.servers import probe_with_servers
+from ..module_utils.node.processes.listeners import probe_with_servers
 from ..module_utils.node.processes.sockets import Sockets, Waiting, look
 
 

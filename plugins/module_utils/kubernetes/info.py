@@ -21,7 +21,7 @@ from .mounts import Key
 from .objections import objections
 from .pods import seconds_of
 from .switching import last_switch
-from .template import seconds_before_stop, seconds_to_start
+from .waits import seconds_before_stop, seconds_to_start
 from .workload import Workload
 
 _PROXIES = ("istio-proxy", "linkerd-proxy", "consul-dataplane", "envoy-sidecar", "kuma-sidecar")

@@ -18,7 +18,7 @@ from ..refusal import Refusal
 from .mounts import mounts
 from .notes import Hold
 from .pods import seconds_of
-from .template import seconds_to_end, seconds_to_start
+from .waits import seconds_to_end, seconds_to_start
 from .workload import Workload
 from .writers import writer_of
 

@@ -17,7 +17,7 @@ from .cause import cause_of
 from .kubectl import FIELD_MANAGER, name_of
 from .pods import is_gated
 from .switching import last_switch
-from .template import seconds_to_start
+from .waits import seconds_to_start
 from .workload import Stop, Workload
 from .writers import writer_of
 

@@ -23,8 +23,8 @@ from .failed_start.restarts import restarts_of
 from .files import disk, hold, plain_file, switching
 from .files.config_in_use import named_instead
 from .files.epoch import read_epoch
+from .files.jars_and_stores import probe_own_files
 from .files.names import Beside
-from .files.own_files import probe_own_files
 from .moved_link import moved_link
 from .node import Node
 from .processes.java import java_options, routing_options

@@ -15,7 +15,7 @@ from collections.abc import Collection, Iterable
 from ..addresses import Endpoints
 from ..refusal import Refusal
 from . import staging
-from .commands import environment as heritage, launch
+from .commands import kept_environment, launch
 from .commands.command import Command
 from .files import hold, switching
 from .files.epoch import Run
@@ -89,7 +89,7 @@ def go_offline(
         kept = kept_sight(node, look)
         seen = kept["seen"] if kept else node.probe.describe(look, planned)
         was_running = kept["was_running"] if kept else look.running
-        heritage.keep(node, look)
+        kept_environment.keep(node, look)
         seen = {**seen, "atlasdb_version": version} if version else seen
         hold.take(node.install, run, seen, was_running)
         progress["changed"] = True

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from ..refusal import Refusal
 from . import offline, staging
-from .commands import launch, login
+from .commands import launch, logind
 from .commands.as_service import resolve_for
 from .commands.command import Command, Outcome
 from .failed_start.cause import NO_CAUSE, Cause, shorten
@@ -422,8 +422,8 @@ class Starting:
         """Take the service out of any session that it is still in, and return whether it outlives that."""
         if not how.scope:
             return True
-        login.leave_login(how.scope, list(filter(login.is_in_login, look.pids)))
-        return not any(map(login.ends_at_logout, look.state.main))
+        logind.leave_login(how.scope, list(filter(logind.is_in_login, look.pids)))
+        return not any(map(logind.ends_at_logout, look.state.main))
 
     def other_user(self, proof: dict) -> str | None:
         """A warning if the service, of which this is the ``proof``, runs as another user than it did."""
@@ -431,9 +431,9 @@ class Starting:
         now = sorted({user["uid"] for user in users if user})
         if not self._user or not now or self._user["uid"] in now:
             return None
-        was, name = login.user_name(self._user["uid"]), self._node.service.name
+        was, name = logind.user_name(self._user["uid"]), self._node.service.name
         return (
-            f"{name} ran as {was}, and runs as {login.user_name(now[0])} now. Have its start command choose the user."
+            f"{name} ran as {was}, and runs as {logind.user_name(now[0])} now. Have its start command choose the user."
         )
 
     def _take_down(self) -> str:

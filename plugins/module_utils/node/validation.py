@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from .. import masking
 from ..refusal import Refusal
-from .commands import environment as kept_environment
+from .commands import kept_environment
 from .commands.as_service import Place
 from .commands.command import Command
 from .commands.launch import Launch

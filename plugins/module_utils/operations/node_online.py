@@ -10,7 +10,7 @@ import time
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..node.commands import environment as kept_environment
+from ..node.commands import kept_environment
 from ..node.files.epoch import Run, obey, require_current
 from ..node.files.lock import WARNINGS
 from ..node.files.rewriting import SETTINGS

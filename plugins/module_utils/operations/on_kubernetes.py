@@ -16,11 +16,12 @@ from typing import Any
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
-from ..kubernetes import offline, online, switching, trial
+from ..kubernetes import offline, online, switching
+from ..kubernetes.chart_patch import patch_of
 from ..kubernetes.info import look
 from ..kubernetes.kubectl import Runner, Unsettled, WouldChange
 from ..kubernetes.notes import Files
-from ..kubernetes.patch import patch_of
+from ..kubernetes.trial.reach import reach
 from ..kubernetes.workload import Deleted, Settings, Workload
 from ..node.files.epoch import Run
 from ..node.files.switching import PUT_BACK
@@ -85,7 +86,7 @@ def _work(module: str, parameters: Parameters, check_mode: bool, runner: Runner,
         workload.read()
         if run is None:
             question = parameters["timelock"]
-            result.update(look(workload), reach=question and trial.reach(workload, question, may_try))
+            result.update(look(workload), reach=question and reach(workload, question, may_try))
             return
         if not check_mode:
             workload.note(epoch={"service": run.service, "epoch": run.epoch, "run_id": run.run_id})

@@ -13,9 +13,9 @@ from __future__ import annotations
 import json
 from typing import Callable
 
-from ..client_config.connection import connection_of
 from ..client_config.node_facts import NodeConfig
 from ..client_config.reading import TIMELOCK
+from ..client_config.timelock_connection import connection_of
 from ..refusal import Refusal
 from ..timelock.servers import parse_servers
 from .facts import Node

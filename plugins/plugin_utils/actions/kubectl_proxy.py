@@ -25,8 +25,8 @@ from contextlib import ExitStack, closing, suppress
 from typing import IO
 from urllib.parse import quote, urlencode
 
+from ...module_utils.kubernetes.cluster_names import Obstacle, PodName
 from ...module_utils.kubernetes.kubectl import Object
-from ...module_utils.kubernetes.names import Obstacle, Pod
 from ...module_utils.printable import brief
 from .forwarding import SILENCES, SILENT_SECONDS
 
@@ -83,7 +83,7 @@ class KubectlProxy:
             except (OSError, http.client.HTTPException, ValueError, KeyError) as error:
                 raise _no_answer(error) from None
 
-    def forward(self, pod: Pod, port: int) -> Forward:
+    def forward(self, pod: PodName, port: int) -> Forward:
         """A new connection to ``port`` of the pod's loopback network. It tells only later whether anything listens."""
         if websocket is None:
             raise Obstacle("The Python library websocket-client is missing.", "Run: pip install websocket-client.")

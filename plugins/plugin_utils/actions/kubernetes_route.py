@@ -19,7 +19,7 @@ from functools import cache, partial
 from typing import NamedTuple
 
 from ...module_utils.addresses import spelled
-from ...module_utils.kubernetes.names import ClusterNames, Obstacle, Target
+from ...module_utils.kubernetes.cluster_names import ClusterNames, Obstacle, Target
 from ...module_utils.printable import brief
 from ...module_utils.route import INTO_KUBERNETES, Route, Viewpoint
 from .forwarding import END_SECONDS, Listeners

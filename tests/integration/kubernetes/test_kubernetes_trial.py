@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 import yaml
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.trial_places import TRIAL
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.trial.places import TRIAL
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.program import Answer
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.client_ssl import FAILS, MAY_FAIL, UNCHECKED
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.on_kubernetes import on_kubernetes

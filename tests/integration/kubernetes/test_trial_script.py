@@ -13,8 +13,9 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.pod_files import WITHHELD, PodFiles
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.trial_script import (
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.trial.greeting import Greeting
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.trial.pod_files import WITHHELD, PodFiles
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.trial.script import (
     CERTIFICATES,
     EVERYTHING,
     printed_in,
@@ -27,7 +28,6 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.client_s
     UNCHECKED,
     read_stores,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.greeting import Greeting
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.reach import reach
 from cryptography import x509
 

@@ -17,7 +17,7 @@ from typing import Any, Callable
 
 from ..files.file_view import FileView
 from ..node import Node
-from ..processes import namespaces
+from ..processes import linux_namespaces
 from ..processes.probe import Look
 from ..processes.procfs import Processes
 from ..processes.sockets import resolve
@@ -76,7 +76,7 @@ class Place:
             raise OutOfReach("the service's container does not run")
         if self.pid is not None and os.geteuid() == 0:
             try:
-                namespaces.enter(self.pid)
+                linux_namespaces.enter(self.pid)
             except OSError as error:
                 raise OutOfReach(f"the service's namespaces cannot be entered: {error.strerror}") from None
             return

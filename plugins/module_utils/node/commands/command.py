@@ -21,7 +21,7 @@ import time
 from dataclasses import dataclass
 
 from ...masking import hide_secrets, secrets_in_environment
-from . import login, output, program
+from . import logind, output, program
 from .launch import Launch
 
 _WORDS = 400
@@ -120,7 +120,7 @@ def _run(arguments: list[str], folder: str, asked: socket.socket, writer: int, l
     try:
         words, reader = output.collect(asked)
         if launch.scope:
-            login.leave_login(launch.scope, [reader] if launch.opens_session else [reader, os.getpid()])
+            logind.leave_login(launch.scope, [reader] if launch.opens_session else [reader, os.getpid()])
         pid = program.begin(arguments, folder, words, words, launch.user, launch.setting)
         _tell(writer, {"pid": pid})
         _tell(writer, {"status": program.wait(pid), "words": ""})

@@ -18,8 +18,8 @@ from ...refusal import Refusal
 from ..files import disk
 from ..node import Node
 from ..processes.probe import Look
-from . import environment as kept_environment, login
-from .environment import Environment
+from . import kept_environment, logind
+from .kept_environment import Environment
 from .program import Setting, variables_of
 
 _OF_A_SESSION = re.compile(
@@ -162,11 +162,11 @@ def predict_stop(node: Node, probe: Look) -> dict:
 
 def _why_not(node: Node) -> dict | None:
     """A refusal's ``found`` and ``do`` if the service would end with the login that starts it; else None."""
-    if node.manager.start_ends or login.can_leave_login() or not login.ends_at_logout(os.getpid()):
+    if node.manager.start_ends or logind.can_leave_login() or not logind.ends_at_logout(os.getpid()):
         return None
     if _DELEGATES.search(_scripts(node.manager.start)):
         return None
-    user = login.user_name(os.geteuid())
+    user = logind.user_name(os.geteuid())
     return {
         "found": f"{node.service.name} would end when Ansible logs out: logind has KillUserProcesses, and {user} has no"
         " systemd of its own to start it in.",
@@ -199,7 +199,7 @@ def _not_carried(node: Node, probe: Look) -> list[str]:
             lost.append("its nice value")
         if os.readlink(f"/proc/{pid}/ns/mnt") != os.readlink("/proc/self/ns/mnt"):
             lost.append("its own mounts")
-    return lost + _of_its_group(login.control_group_of(pid))
+    return lost + _of_its_group(logind.control_group_of(pid))
 
 
 def _capabilities(pid: int, kind: str) -> int:
@@ -213,7 +213,7 @@ def _is_above(limit: int, other: int) -> bool:
 
 def _of_its_group(group: str) -> list[str]:
     lost = []
-    for name in ("memory.max", "cpu.max") if group != login.control_group_of(os.getpid()) else ():
+    for name in ("memory.max", "cpu.max") if group != logind.control_group_of(os.getpid()) else ():
         with contextlib.suppress(Refusal):  # it cannot be read
             if (disk.read(f"/sys/fs/cgroup{group}/{name}") or b"")[:1].isdigit():
                 lost.append(f"{name} of its control group")

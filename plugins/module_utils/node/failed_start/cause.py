@@ -16,7 +16,7 @@ from typing import NamedTuple
 from ... import masking
 from ...printable import printable
 from ...refusal import Refusal
-from ..commands import environment as kept_environment
+from ..commands import kept_environment
 from ..files import disk, plain_file
 from ..managers.interface import OUT_OF_MEMORY
 from ..node import Node

@@ -12,7 +12,7 @@ from typing import Any
 
 from ...refusal import Refusal
 from .. import staging
-from ..commands import environment as heritage
+from ..commands import kept_environment
 from ..node import Node
 from ..processes.procfs import GRAIN_SECONDS
 from . import disk, hold
@@ -40,7 +40,8 @@ def read_record(beside: Beside) -> dict | None:
 
 def public(record: dict[str, Any] | None) -> dict[str, Any] | None:
     """The record without what stays on the node."""
-    return record and {key: value for key, value in record.items() if key not in (LOG_MARKS, heritage.IN_RECORD)}
+    private = (LOG_MARKS, kept_environment.IN_RECORD)
+    return record and {key: value for key, value in record.items() if key not in private}
 
 
 def note(beside: Beside, more: dict[str, Any]) -> None:
@@ -48,8 +49,8 @@ def note(beside: Beside, more: dict[str, Any]) -> None:
     record = read_record(beside)
     if record is not None:
         # The new file is this login's own, and would vouch for an environment that another user has written.
-        if not heritage.is_own(beside.switched):
-            record.pop(heritage.IN_RECORD, None)
+        if not kept_environment.is_own(beside.switched):
+            record.pop(kept_environment.IN_RECORD, None)
         with contextlib.suppress(Refusal):
             disk.write_json(beside.switched, {**record, **more})
 
@@ -177,7 +178,7 @@ def _record(node: Node, run: Run, how: str, about: dict, marker: dict) -> None:
             "service": run.service, "epoch": run.epoch, "run_id": run.run_id,
             "boot_id": node.processes.boot_id(), "ticks": now,
             "held_ticks": held_ticks if hold.is_intact(node.install, marker) else now,
-            heritage.IN_RECORD: heritage.without_secrets(node),
+            kept_environment.IN_RECORD: kept_environment.without_secrets(node),
         },
     )  # fmt: skip
 

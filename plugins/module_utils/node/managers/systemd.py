@@ -14,7 +14,7 @@ from dataclasses import replace
 from typing import Any
 
 from ...refusal import Refusal
-from ..commands import login
+from ..commands import logind
 from ..files import disk
 from ..processes.procfs import Processes
 from ..service import Service
@@ -290,7 +290,7 @@ class Systemd(Manager):
 def unit_of(pid: int, processes: Processes) -> tuple[str, str] | None:
     """The service unit of a process, and the user whose systemd has it: empty for the system's."""
     found = next(filter(None, map(_GROUP.search, processes.cgroups(pid))), None)
-    return (found[2], login.user_name(int(found[1])) if found[1] else "") if found else None
+    return (found[2], logind.user_name(int(found[1])) if found[1] else "") if found else None
 
 
 def _ended(found: dict[str, str]) -> str:

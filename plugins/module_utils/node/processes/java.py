@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Read the AtlasDB version from a node's libraries, and option names from its Java processes.
+"""Read the names of the options of a node's Java processes.
 
 These options may override where the configuration file puts the timestamps. Only names leave the node: a value may be a
 password.
@@ -10,42 +10,10 @@ password.
 
 from __future__ import annotations
 
-import os
 import re
 import shlex
 
 from .procfs import Processes
-
-_JAR = re.compile(r"atlasdb-([a-z][a-z0-9-]*?)-([0-9]+\.[0-9]+\.[0-9]+(?:[.-][A-Za-z0-9.-]+)?)\.jar")
-_NO_LIBRARY = ("-sources", "-javadoc", "-tests")
-
-
-def atlasdb_version(folders: list[str]) -> dict:
-    """``{"version", "source"}``: of ``atlasdb-client-VERSION.jar``, else of any other ``atlasdb-*-VERSION.jar``.
-
-    Both are None if there is no such jar, or if there are several versions, which ``conflict`` then lists.
-    """
-    client: dict[str, str] = {}
-    others: dict[str, str] = {}
-    for folder in folders:
-        for name in _files_in(folder):
-            match = _JAR.fullmatch(name)
-            if match and not match[2].endswith(_NO_LIBRARY):
-                (client if match[1] == "client" else others).setdefault(match[2], os.path.join(folder, name))
-    found = client or others
-    if len(found) > 1:
-        return {"version": None, "source": None, "conflict": sorted(found)}
-    for version, source in found.items():
-        return {"version": version, "source": source}
-    return {"version": None, "source": None}
-
-
-def _files_in(folder: str) -> list[str]:
-    try:
-        return sorted(os.listdir(folder))
-    except OSError:
-        return []
-
 
 ELSEWHERE = {
     "hikaricp.configurationFile": "search_path",

@@ -19,7 +19,7 @@ from ..files.config_in_use import why_unread
 from ..files.file_view import FileView
 from ..managers.interface import Manager, State
 from ..service import Service
-from . import namespaces
+from . import linux_namespaces
 from .ownership import Ownership, Verdict
 from .port_holders import PortHolder, command_of
 from .procfs import GRAIN_SECONDS, Process, Processes, descendants
@@ -325,7 +325,7 @@ class Probe:
                 port = port_of(parts)
                 is_inner = port in {found.port for found in inside} - set(look.state.published or {})
                 if is_inner and parts.hostname in LOOPBACK:
-                    with namespaces.network_of(look.main):
+                    with linux_namespaces.network_of(look.main):
                         return self._health.ask()
         return self._health.ask()
 

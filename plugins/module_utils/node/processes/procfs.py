@@ -16,7 +16,7 @@ import time
 from dataclasses import dataclass
 
 from ...refusal import Refusal
-from ..commands import login
+from ..commands import logind
 from ..files import disk
 
 TICKS_PER_SECOND = os.sysconf("SC_CLK_TCK")
@@ -49,7 +49,7 @@ class Processes:
         mounts = [line.split() for line in self._text("self/mounts").splitlines()]
         options = next((mount[3] for mount in reversed(mounts) if mount[1] == self._root), "")
         hides, group = (re.search(rf"\b{name}=(\w+)", options) for name in ("hidepid", "gid"))
-        user = login.user_name(os.geteuid())
+        user = logind.user_name(os.geteuid())
         found = f"The task runs as {user}, who sees no process of other users: /proc is mounted with"
         spared = f"add {user} to the group {group[1]}" if group else f"mount /proc with gid= and a group of {user}"
         do = f"Run the task as root (ansible_become: true, and no other ansible_become_user), or {spared}."

@@ -24,7 +24,7 @@ from ...tls.der import Damaged, NotUnderstood
 from ..commands import program
 from . import java_pem
 from .java_stores import Bag, Jks, Pkcs12, binary_store, certificate_in, own_certificate
-from .store_files import Files, Unseen
+from .store_files import StoreFiles, Unseen
 
 FAILS, MAY_FAIL, UNCHECKED = "fails", "may fail", "unchecked"
 """What a finding means for the client."""
@@ -95,7 +95,7 @@ class _Unusable(Exception):
         self.finding = Finding(weight, STORE_CODE, found, do)
 
 
-def read_stores(ssl: dict[str, str], files: Files) -> ClientSsl:
+def read_stores(ssl: dict[str, str], files: StoreFiles) -> ClientSsl:
     """Read the stores that ``ssl`` names, by AtlasDB's keys."""
     read = ClientSsl()
     trust, keys = _TrustStore(ssl, files, read.findings), _KeyStore(ssl, files, read.findings)
@@ -112,7 +112,7 @@ class _Store:
     prefix: str
     what: str
 
-    def __init__(self, ssl: dict[str, str], files: Files, findings: list[Finding]):
+    def __init__(self, ssl: dict[str, str], files: StoreFiles, findings: list[Finding]):
         said = {key: value for key, value in ssl.items() if value and key.startswith(self.prefix)}
         self._said = {key[len(self.prefix) :]: value for key, value in said.items()}
         self._seen, self._findings = files, findings

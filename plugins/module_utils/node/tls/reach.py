@@ -25,7 +25,7 @@ from urllib.parse import SplitResult, urlsplit
 
 from ...tls.context import CIPHERS_OF_JAVA, NO_AUTHORITY, NO_CHECK_TIME, PARTIAL_CHAIN
 from ..commands.as_service import OutOfReach, Place, run_in
-from ..processes import namespaces
+from ..processes import linux_namespaces
 from .client_ssl import FAILS, MAY_FAIL, STORE_CODE, UNCHECKED, Finding, Trust, read_stores
 from .store_files import OnDisk
 
@@ -215,7 +215,7 @@ def client_context(trusted: bytes, key: str) -> ssl.SSLContext:
         with open(os.memfd_create("key"), "w", encoding="ascii") as file:
             file.write(key)
             file.flush()
-            context.load_cert_chain(namespaces.path_of_descriptor(file.fileno()))
+            context.load_cert_chain(linux_namespaces.path_of_descriptor(file.fileno()))
     return context
 
 

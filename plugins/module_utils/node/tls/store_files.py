@@ -20,7 +20,7 @@ class Unseen(Exception):
     """Nobody has seen what a file holds. The text says what is therefore not checked."""
 
 
-class Files(ABC):
+class StoreFiles(ABC):
     """As the service sees them."""
 
     where: str
@@ -51,7 +51,7 @@ class Files(ABC):
         """A path at which another program can read that file during the block."""
 
 
-class OnDisk(Files):
+class OnDisk(StoreFiles):
     """Those of a process that has entered the service's ``place``."""
 
     where, largest = "on the node", 16 << 20

@@ -11,14 +11,14 @@ import json
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.pod_files import (
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.pods import Pod
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.trial.pod_files import (
     FILE,
     FOLDER,
     MISSING,
     mounted_at,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.pods import Pod
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.trial import reach
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.trial.reach import reach
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
 OBJECTS = {

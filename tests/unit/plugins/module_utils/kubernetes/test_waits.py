@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.pods import Pod
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.template import (
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.waits import (
     seconds_before_stop,
     seconds_to_start,
 )

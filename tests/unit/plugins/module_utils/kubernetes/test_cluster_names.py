@@ -7,10 +7,10 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.names import (
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.cluster_names import (
     ClusterNames,
     Obstacle,
-    Pod,
+    PodName,
     Target,
 )
 from hypothesis import given, strategies as st
@@ -58,7 +58,7 @@ def test_each_spelling_leads_to_the_ready_pod_of_its_own_namespace(names, port, 
     of_pod = [*(f"{first}.{name}{ending}" for ending in endings for first in (pod, "10-1-0-1")), "10.1.0.1"]
     for hosts, arrives in ((of_service, target), (of_pod, port)):
         for host in hosts:
-            assert cluster.targets(host, port, own, (other, own)) == [Target("10.1.0.1", arrives, Pod(own, pod))]
+            assert cluster.targets(host, port, own, (other, own)) == [Target("10.1.0.1", arrives, PodName(own, pod))]
 
 
 def test_a_headless_service_has_the_addresses_of_its_ready_pods_and_another_one_its_own():
@@ -73,7 +73,7 @@ def test_a_headless_service_has_the_addresses_of_its_ready_pods_and_another_one_
 def test_an_announced_address_is_that_of_a_pod_that_runs_also_if_no_service_has_it():
     cluster = Cluster()
     cluster.pods["db", "status.podIP=10.1.0.9,status.phase=Running"] = "c-9"
-    assert cluster.targets("10.1.0.9") == [Target("10.1.0.9", 5432, Pod("db", "c-9"))]
+    assert cluster.targets("10.1.0.9") == [Target("10.1.0.9", 5432, PodName("db", "c-9"))]
 
 
 @pytest.mark.parametrize(
@@ -88,7 +88,7 @@ def test_what_is_not_surely_in_the_named_namespaces_is_outside(host):
 
 def test_another_domain_counts_once_it_is_named():
     cluster = Cluster().service("db", "pg", "10.96.0.1", [("pg-0", "10.1.0.1", True)])
-    assert cluster.targets("pg.db.svc.k8s.example", namespaces=["db.svc.k8s.example"])[0].pod == Pod("db", "pg-0")
+    assert cluster.targets("pg.db.svc.k8s.example", namespaces=["db.svc.k8s.example"])[0].pod == PodName("db", "pg-0")
 
 
 def test_a_service_may_stand_for_another_name_or_for_a_machine():

@@ -7,12 +7,15 @@
 from __future__ import annotations
 
 import os
+import re
 
 from ..node import Node
-from ..processes.java import atlasdb_version
 from ..processes.probe import Look
 from .file_view import FileView
 from .plain_file import unreadable
+
+_JAR = re.compile(r"atlasdb-([a-z][a-z0-9-]*?)-([0-9]+\.[0-9]+\.[0-9]+(?:[.-][A-Za-z0-9.-]+)?)\.jar")
+_NO_LIBRARY = ("-sources", "-javadoc", "-tests")
 
 
 def probe_own_files(node: Node, seen: Look, folders: list[str], required: list[str]) -> dict:
@@ -38,3 +41,30 @@ def probe_own_files(node: Node, seen: Look, folders: list[str], required: list[s
 
 def _found(version: dict, missing: list[str], shut: list[str]) -> dict:
     return {"atlasdb_version": version, "missing_files": missing, "unreadable_files": shut}
+
+
+def atlasdb_version(folders: list[str]) -> dict:
+    """``{"version", "source"}``: of ``atlasdb-client-VERSION.jar``, else of any other ``atlasdb-*-VERSION.jar``.
+
+    Both are None if there is no such jar, or if there are several versions, which ``conflict`` then lists.
+    """
+    client: dict[str, str] = {}
+    others: dict[str, str] = {}
+    for folder in folders:
+        for name in _files_in(folder):
+            match = _JAR.fullmatch(name)
+            if match and not match[2].endswith(_NO_LIBRARY):
+                (client if match[1] == "client" else others).setdefault(match[2], os.path.join(folder, name))
+    found = client or others
+    if len(found) > 1:
+        return {"version": None, "source": None, "conflict": sorted(found)}
+    for version, source in found.items():
+        return {"version": version, "source": source}
+    return {"version": None, "source": None}
+
+
+def _files_in(folder: str) -> list[str]:
+    try:
+        return sorted(os.listdir(folder))
+    except OSError:
+        return []

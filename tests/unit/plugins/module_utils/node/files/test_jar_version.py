@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.java import atlasdb_version
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.jars_and_stores import atlasdb_version
 
 
 def folder_with(tmp_path, *names):

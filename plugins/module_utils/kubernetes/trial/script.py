@@ -11,10 +11,10 @@ import shlex
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from ..node.processes.java import DETOUR
-from ..node.tls.client_ssl import FAILS, UNCHECKED, ClientSsl, Finding
-from ..node.tls.greeting import FAREWELL, Greeting
-from ..node.tls.reach import ROUTE_CODE
+from ...node.processes.java import DETOUR
+from ...node.tls.client_ssl import FAILS, UNCHECKED, ClientSsl, Finding
+from ...node.tls.reach import ROUTE_CODE
+from .greeting import FAREWELL, Greeting
 from .pod_files import LARGEST, Entry, Tree
 
 EVERYTHING, CERTIFICATES, NOTHING = "everything", "certificates", "nothing"

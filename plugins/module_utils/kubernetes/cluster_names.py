@@ -28,7 +28,7 @@ class Obstacle(Exception):
         self.found, self.do = found, do
 
 
-class Pod(NamedTuple):
+class PodName(NamedTuple):
     namespace: str
     name: str
 
@@ -41,7 +41,7 @@ class Target(NamedTuple):
 
     host: str
     port: int
-    pod: Pod | None = None
+    pod: PodName | None = None
 
 
 class _Entry(NamedTuple):
@@ -140,16 +140,16 @@ class ClusterNames:
                 for address in sorted(spelled(one["addresses"][0]) for one in _ready(part)):
                     yield Target(address, number, self._pod_at(address))
 
-    def _pod_at(self, address: str) -> Pod | None:
+    def _pod_at(self, address: str) -> PodName | None:
         """A pod that has ended keeps its address in the API, while another one may have it."""
         for namespace in self._domains:
             for endpoint in (one for part in self._list("endpointslices", namespace) for one in _ready(part)):
                 pod = endpoint.get("targetRef", {})
                 if pod.get("kind") == "Pod" and address in map(spelled, endpoint["addresses"]):
-                    return Pod(pod.get("namespace", namespace), pod["name"])
+                    return PodName(pod.get("namespace", namespace), pod["name"])
         for namespace in self._domains:
             for one in self._list("pods", namespace, f"status.podIP={address},status.phase=Running"):
-                return Pod(namespace, one["metadata"]["name"])
+                return PodName(namespace, one["metadata"]["name"])
         return None
 
     def _slices(self, service: Object) -> list[Object]:

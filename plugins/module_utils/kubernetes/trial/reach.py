@@ -12,18 +12,18 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ..node.processes.java import DETOUR
-from ..node.tls.client_ssl import MAY_FAIL, STORE_CODE, UNCHECKED, Finding, read_stores
-from ..node.tls.greeting import Greeting
-from ..node.tls.reach import ROUTE_CODE
-from ..refusal import Refusal
-from .environment import environment_of
-from .kubectl import Object
-from .mounts import is_within
+from ...node.processes.java import DETOUR
+from ...node.tls.client_ssl import MAY_FAIL, STORE_CODE, UNCHECKED, Finding, read_stores
+from ...node.tls.reach import ROUTE_CODE
+from ...refusal import Refusal
+from ..environment import environment_of
+from ..kubectl import Object
+from ..mounts import is_within
+from ..workload import Workload
+from .greeting import Greeting
+from .places import EphemeralContainer, NoShell, NotTried, Place, ServingContainer, places
 from .pod_files import DENIED, UNKNOWN, PodFiles, Tree, mounted_at
-from .trial_places import EphemeralContainer, NoShell, NotTried, Place, ServingContainer, places
-from .trial_script import CERTIFICATES, EVERYTHING, NOTHING, Attempt, printed_in, script
-from .workload import Workload
+from .script import CERTIFICATES, EVERYTHING, NOTHING, Attempt, printed_in, script
 
 _LOGGED = {"trustStorePath": CERTIFICATES, "keyStorePath": NOTHING}
 _LATER = "step 1 tries that, if the login may"

@@ -13,12 +13,12 @@ import time
 from abc import ABC, abstractmethod
 from collections.abc import Collection
 
-from ..refusal import Refusal
-from .kubectl import Object
-from .mounts import volume_of
+from ...refusal import Refusal
+from ..kubectl import Object
+from ..mounts import volume_of
+from ..pods import Pod
+from ..workload import Workload
 from .pod_files import mounts_for
-from .pods import Pod
-from .workload import Workload
 
 TRIAL = "atlasdb.timelock/trial"
 """The label of a short-lived pod, and the readiness gate that it never passes."""

@@ -13,11 +13,11 @@ import tempfile
 from collections.abc import Iterator, Mapping
 from typing import Dict, NamedTuple
 
-from ..node.tls.store_files import Files, Unseen
-from ..refusal import Refusal
-from .kubectl import Object
-from .mounts import Key, is_within, mount_of, path_in_volume, sources_of, volume_of
-from .workload import Workload
+from ...node.tls.store_files import StoreFiles, Unseen
+from ...refusal import Refusal
+from ..kubectl import Object
+from ..mounts import Key, is_within, mount_of, path_in_volume, sources_of, volume_of
+from ..workload import Workload
 
 FILE, FOLDER, MISSING, DENIED = "file", "folder", "missing", "denied"
 WITHHELD, IRREGULAR, UNKNOWN = "withheld", "irregular", "unknown"
@@ -35,7 +35,7 @@ Tree = Dict[str, Entry]
 """A store's path, and all that is below it."""
 
 
-class PodFiles(Files):
+class PodFiles(StoreFiles):
     """``unseen`` says what is not checked for want of a file that is not among the ``entries``."""
 
     where, largest = "in what the pods mount", LARGEST

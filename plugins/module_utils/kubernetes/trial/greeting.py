@@ -16,9 +16,17 @@ from collections.abc import Iterator
 from typing import Any
 from urllib.parse import urlsplit
 
+from ...node.tls.client_ssl import MAY_FAIL, UNCHECKED, ClientSsl, Finding, Trust
+from ...node.tls.reach import (
+    TLS_CODE,
+    client_context,
+    failed_handshake,
+    ping,
+    port_of,
+    unknown_authority,
+    wrong_certificate,
+)
 from ...tls.context import NO_AUTHORITY
-from .client_ssl import MAY_FAIL, UNCHECKED, ClientSsl, Finding, Trust
-from .reach import TLS_CODE, client_context, failed_handshake, ping, port_of, unknown_authority, wrong_certificate
 
 FAREWELL = bytes([21, 3, 3, 0, 2, 2, 40])
 """The alert handshake_failure, on which a server that has answered closes the connection."""
