@@ -11,10 +11,10 @@ from collections.abc import Mapping
 from ansible.utils.display import Display
 
 from ..module_utils.operations.fleet_plan import fleet_plan, viewpoint_of
-from ..module_utils.planning.checks.kept_plan import parse_plan
 from ..module_utils.planning.checks.reach_checks import is_of_reach
+from ..module_utils.planning.checks.workflow_job import JOB, refuse_job
 from ..module_utils.planning.outputs.plan_lines import hook_warnings, shown_table
-from ..module_utils.planning.outputs.workflow import JOB, refuse_job
+from ..module_utils.planning.plan_file import parse_plan
 from ..module_utils.printable import printable
 from ..module_utils.proofs import boot_id
 from ..module_utils.refusal import Refusal

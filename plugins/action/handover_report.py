@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from ansible.plugins.action import ActionBase
 
-from ..module_utils.planning.outputs.workflow import JOB, success_statistic
+from ..module_utils.planning.checks.workflow_job import JOB, success_statistic
 from ..module_utils.report.handover_report import ARGUMENT_SPEC, RULES, file_of, patches_of, summary, with_earlier
 from ..plugin_utils.output.last_screen import note_verdict
 from ..plugin_utils.output.run_reports import build_report, write_killed_runs_reports, write_report

@@ -9,7 +9,7 @@ from __future__ import annotations
 import os
 from collections.abc import Mapping, Sequence
 
-from ..module_utils.planning.checks.kept_plan import require_readable
+from ..module_utils.planning.plan_file import require_readable
 from ..module_utils.refusal import Refusal
 
 _MISTAKES = {

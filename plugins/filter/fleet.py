@@ -28,7 +28,7 @@ from jinja2 import Undefined, UndefinedError
 from ..module_utils.node.managers.by_name import has_pid_file
 from ..module_utils.node.managers.scripts import SLS_SCRIPT
 from ..module_utils.planning import waves
-from ..module_utils.planning.facts import MIGRATE
+from ..module_utils.planning.course import MIGRATE
 from ..module_utils.planning.outputs import document, expected, status, steadiness, verdict
 from ..module_utils.planning.outputs.plan_lines import plan_lines
 from ..module_utils.planning.service_plan import ServicePlan

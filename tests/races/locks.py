@@ -11,7 +11,7 @@ import multiprocessing
 from contextlib import closing, suppress
 from dataclasses import dataclass
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import MIGRATE, REVERSE
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.course import MIGRATE, REVERSE
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.checks.rollback import require_same_procedure
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal

@@ -18,8 +18,9 @@ from ..addresses import split
 from ..arguments import KVS, LOGIN, TIMELOCK
 from ..planning.checks.fence import old_login
 from ..planning.checks.timelock_checks import own_namespaces
-from ..planning.facts import MIGRATE, NEW_LIST, RENAME, REVERSE, ROLLING, WHOLE, Node
+from ..planning.course import MIGRATE, NEW_LIST, RENAME, REVERSE, ROLLING, WHOLE
 from ..planning.fleet import choice_of, plan_fleet
+from ..planning.nodes import Node
 from ..planning.punches import read_punches
 from ..planning.sessions.route import Asked, follow_nodes_to_store
 from ..planning.sessions.spare_poolers import Fleet, SparePoolers

@@ -6,282 +6,24 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import cached_property
-from typing import Any, Callable, Iterable, Mapping
+from typing import Any, Callable, Mapping
 
 from ..bound import ACTIVE, INVALIDATED
 from ..node.files import switching
 from ..refusal import Refusal
 from ..timelock.servers import in_common, places
-
-MIGRATE = "migrate"
-REVERSE = "reverse"
-RENAME = "rename"
-NEW_LIST = "new list"
-"""Another list of TimeLock's servers, for nodes that stay there."""
-REHEARSE = "rehearse"
-"""A migration up to its point of no return, after which the service is put back."""
-GO_BACK = "put back"
-"""The end of an unfinished run before its point of no return: the held nodes start as they were."""
-START = "start"
-"""The start of a migrated service's nodes that are down, by the procedure of NEW_LIST."""
-MOVES = (MIGRATE, REVERSE, RENAME, NEW_LIST, REHEARSE, GO_BACK, START)
-"""What a run can do with a service."""
-
-WHOLE, ROLLING = "whole", "rolling"
-"""The kinds of a rehearsal: all nodes together, or one at a time."""
-
-EMBEDDED_MODES = ("embedded", "leader")
-TIMELOCK = "timelock"
-HELD = "held"
-
+from .course import MIGRATE, NEW_LIST, RENAME, REVERSE
+from .nodes import TIMELOCK
+from .on_record import OnRecord
+from .store_look import never_held_a_bound
 
 OF_TIMELOCK = "TimeLock: "
 """The prefix of a note about TimeLock itself, which applies to every service."""
 
-NOTHING = "nothing"
-NEW = "new"
-REFUSED = "refused"
-LEFT_ALONE = "left alone"
-"""The other values of a service's ``todo`` in the plan."""
-
-MIGRATED = "migrated"
-RENAMED = "renamed"
-REVERSED = "reversed"
-REHEARSED = "rehearsed"
-"""How a run ended, as the record has it."""
-
-WAS_PUT_BACK = "put back"
-"""How the outcome on record begins if a run has failed, and has given the nodes their previous files."""
-
-
-_START_SECONDS = 120.0
-"""For how long a node counts as starting, if its probe does not tell its atlasdb_start_timeout."""
-
-
-@dataclass(frozen=True)
-class Process:
-    """The process of a node, as its probe saw it. ``seen`` is False where nobody could look."""
-
-    seen: bool
-    running: bool
-    older_than_file: bool
-    listening_anywhere: bool
-    listening: tuple
-    listening_own: tuple
-    sockets: tuple
-    connected: tuple
-    connected_others: tuple
-    suspended: tuple
-
-    @classmethod
-    def of(cls, facts: Mapping) -> Process:
-        """Build from ``process`` in a result of node_info, which may be empty."""
-        lists = ("listening", "listening_own", "sockets", "connected", "connected_others", "suspended")
-        running, older, anywhere = (
-            bool(facts.get(key)) for key in ("running", "older_than_file", "listening_anywhere")
-        )
-        return cls(bool(facts), running, older, anywhere, *(tuple(facts.get(key) or ()) for key in lists))
-
-
-@dataclass(frozen=True)
-class Node:
-    """One node of a service.
-
-    ``mode`` is the timestamp source in the current file, or HELD for a hold. ``own_mode`` is the source in the node's
-    own file, which for a held node is the kept one. Both are None if no configuration was read. ``facts`` is the whole
-    result of client_config_info, or empty.
-    """
-
-    name: str
-    facts: Mapping
-    process: Process
-    addresses: tuple = ()
-
-    @classmethod
-    def of(cls, node: Mapping) -> Node:
-        """From a node as fleet_plan takes it."""
-        facts = node["look"] or {}
-        process = Process.of((facts.get("probe") or {}).get("process") or {})
-        return cls(node["name"], facts, process, tuple(node.get("addresses") or ()))
-
-    @property
-    def config(self) -> Mapping:
-        """Its configuration, empty where none was read."""
-        return self.facts.get("config") or {}
-
-    @property
-    def probe(self) -> Mapping:
-        """The findings on the node other than its configuration."""
-        return self.facts.get("probe") or {}
-
-    @property
-    def workload(self) -> Mapping:
-        """What only a workload of Kubernetes has; empty for a host."""
-        return self.probe.get("workload") or {}
-
-    @property
-    def replicas(self) -> int:
-        """How many processes of the service it stands for."""
-        return self.workload.get("replicas", 1)
-
-    @property
-    def mode(self) -> str | None:
-        return self.config.get("mode")
-
-    @property
-    def own_mode(self) -> str | None:
-        return self.config["shared"]["mode"] if self.config else None
-
-    @property
-    def namespace(self) -> str | None:
-        return self.config.get("namespace")
-
-    @property
-    def running(self) -> bool:
-        """Whether its process is known to run."""
-        return self.process.running
-
-    @property
-    def healthy(self) -> bool | None:
-        """What its health URL says; None where there is none."""
-        health = self.probe.get("health")
-        return None if health is None else health["ok"]
-
-    @property
-    def up(self) -> bool | None:
-        """Whether the node runs and passes its health check, if it has one; None if the process was not inspected."""
-        return self.running and self.healthy is not False if self.process.seen else None
-
-    @property
-    def serves(self) -> bool:
-        """Whether the node is up, is not suspended, and listens on all its ports."""
-        closed = set(self.facts.get("ports") or ()) - set(self.process.listening_own)
-        return bool(self.up) and not closed and not self.process.suspended
-
-    @property
-    def is_down(self) -> bool:
-        """Whether the node is seen not to serve. One that listens on other ports may be named wrongly, and serve."""
-        hangs = self.process.suspended or not (self.serves or self.healthy or self.process.listening_anywhere)
-        return self.process.seen and not self.serves_unseen and bool(not self.up or hangs)
-
-    @property
-    def was_seen(self) -> bool:
-        """Whether its process runs, or a run has seen it before a stop and has kept that on the node."""
-        return self.running or bool(self.probe.get("seen_before"))
-
-    @property
-    def up_for(self) -> float | None:
-        """The age of the process in seconds, by the node's clock; None if no process runs or its age is unknown."""
-        started, now = self.probe.get("process", {}).get("started_at"), self.probe.get("clock")
-        return None if started is None or now is None else max(0.0, now - started)
-
-    @property
-    def may_be_starting(self) -> bool:
-        """Whether its process began a moment ago, and is not yet both connected to something and listening."""
-        young = self.up_for is not None and self.up_for <= self.probe.get("start_timeout", _START_SECONDS)
-        at_work = (self.process.sockets or self.workload) and self.process.listening_anywhere
-        return self.running and young and not at_work and not self.process.suspended
-
-    @property
-    def serves_unseen(self) -> bool:
-        """Whether it serves although its service manager shows no process of it."""
-        listening = set(self.process.listening) - set(self.probe.get("process", {}).get("lost_ports") or ())
-        return self.process.seen and not self.running and bool(listening or self.healthy)
-
-    @property
-    def is_held_and_down(self) -> bool:
-        """Whether its hold is intact, and no process of it runs."""
-        return bool(self.probe.get("hold_intact")) and self.process.seen and not self.running
-
-    @property
-    def runs_old(self) -> bool:
-        """Whether its process runs with its old configuration. A held one may not have stopped."""
-        held_old = self.mode == HELD and self.own_mode != TIMELOCK
-        return self.running and (self.mode in EMBEDDED_MODES or held_old)
-
-    @property
-    def runs_on_timelock(self) -> bool:
-        """Whether its process runs with a configuration for TimeLock."""
-        return self.running and self.own_mode == TIMELOCK
-
-    @property
-    def may_be_on_timelock(self) -> bool:
-        """Whether the node runs on TimeLock, or that cannot be ruled out."""
-        return not self.config or self.runs_on_timelock or (self.own_mode == TIMELOCK and self.serves_unseen)
-
-    @property
-    def obeyed_epoch(self) -> int:
-        """The highest epoch that the node has obeyed; 0 if it has obeyed no run."""
-        return (self.probe.get("epoch") or {}).get("epoch", 0)
-
-    @property
-    def switched(self) -> Mapping:
-        """The last change that a run made to the node's file; empty if there was none."""
-        return self.probe.get("switched") or {}
-
-    @property
-    def was_switched_back(self) -> bool:
-        """Whether a run has brought it to TimeLock, and its file is for embedded timestamps now."""
-        return self.switched.get("how") == switching.SWITCHED and self.mode in EMBEDDED_MODES
-
-
-@dataclass(frozen=True)
-class Record:
-    """The record of a service: its lock, and what runs wrote down."""
-
-    document: Mapping
-
-    def get(self, key: str, otherwise: Any = None) -> Any:
-        return self.document.get(key, otherwise)
-
-    @property
-    def unfinished(self) -> bool:
-        """Whether a run that did not finish is on record."""
-        return bool(self.document.get("unfinished"))
-
-    @property
-    def began(self) -> str | None:
-        """The direction of the unfinished run: MIGRATE, REVERSE or RENAME."""
-        return self.document.get("direction", MIGRATE) if self.unfinished else None
-
-    @property
-    def is_being_put_back(self) -> bool:
-        """Whether abort.yml has begun to put the unfinished run back."""
-        return self.unfinished and bool(self.document.get("aborted"))
-
-    @property
-    def epoch(self) -> int:
-        return self.document.get("epoch", 0)
-
-    def holder_of_another(self, take_over: str | None, holder_gone: Callable[[dict], bool]) -> dict | None:
-        """The holder of the service's lock, if it blocks this run."""
-        holder = self.document.get("holder")
-        if not holder or holder["run_id"] == take_over or holder_gone(holder):
-            return None
-        return holder
-
-    @property
-    def left_embedded(self) -> bool:
-        """Whether the last run left the service with its embedded timestamps.
-
-        That run was a rollback, or a migration that put the service back.
-        """
-        outcome, procedure = self.document.get("outcome"), self.document.get("direction", MIGRATE)
-        return not self.unfinished and (
-            outcome == REVERSED or (procedure == MIGRATE and outcome not in (None, MIGRATED))
-        )
-
-    @property
-    def client_may_migrate(self) -> bool:
-        """Whether an unfinished run has started a node that migrates its service itself, and may do so at any time."""
-        return self.began == MIGRATE and bool(self.document.get("own_migration"))
-
-    def is_ts(self, number: int | None) -> bool:
-        """Whether ``number`` is the TS of a migration that did not finish."""
-        ts = (self.document.get("numbers") or {}).get("bound")
-        return self.began == MIGRATE and ts is not None and number is not None and int(ts) == int(number)
+ACCEPTED = "accepted unproven"
+"""The prefix of a note that says what was accepted without a proof, and why."""
 
 
 @dataclass(frozen=True)
@@ -357,33 +99,6 @@ class Request:
 
 
 @dataclass(frozen=True)
-class Course:
-    """The actions that a run would take on a service unless refused, and the state that it therefore expects.
-
-    ``stop`` are the nodes to stop, and ``watched`` those of them whose sessions the store must show now.
-    ``changes_store`` says whether the run needs rights to change the store. ``held`` and ``down`` say whether nodes may
-    already be held or down. ``turns`` is as in_turns gives it, if the run takes one node at a time. ``left_out``
-    are the nodes that the run will not start, each with the reason. With ``only_back`` one of them cannot be proved
-    gone, so the run can only put the others back.
-    """
-
-    todo: str
-    stop: tuple
-    watched: tuple
-    changes_store: bool
-    held: bool
-    down: bool
-    turns: tuple = ()
-    left_out: Mapping[str, Refusal] = field(default_factory=dict)
-    only_back: bool = False
-
-
-def in_turns(down: list, nodes: list) -> tuple:
-    """The nodes of each turn. Those that are ``down`` come first and together, so that none keeps another one down."""
-    return (*([down] if down else []), *([node] for node in nodes if node not in down))
-
-
-@dataclass(frozen=True)
 class Service:
     """All that was read of one service.
 
@@ -399,8 +114,8 @@ class Service:
     absent: tuple = ()
 
     @cached_property
-    def record(self) -> Record:
-        return Record(self.store.get("record") or {})
+    def record(self) -> OnRecord:
+        return OnRecord(self.store.get("record") or {})
 
     @cached_property
     def sides_on_record(self) -> Mapping[str, str]:
@@ -582,33 +297,6 @@ class Service:
         return not any(node.running for node in self.nodes if node.mode != TIMELOCK)
 
 
-def never_held_a_bound(store: Mapping) -> bool:
-    """Whether ``store`` (a result of timestamp_info) looks as if its client began on TimeLock."""
-    return store.get("code") == "bound-unreadable" and bool(store.get("empty_table"))
-
-
-def config_of(node: Mapping) -> Mapping:
-    """The configuration of a ``node`` as fleet_plan takes it, empty where none was read."""
-    return (node["look"] or {}).get("config") or {}
-
-
 def note_accepted(reason: str | None, refusal: Refusal) -> str:
     """The note on a ``refusal`` that the operator has accepted for this ``reason``."""
     return f"{ACCEPTED} ({reason}): {refusal.found}"
-
-
-ACCEPTED = "accepted unproven"
-"""The prefix of a note that says what was accepted without a proof, and why."""
-
-
-def asks_for_fence(store: Mapping) -> bool:
-    """Whether the inventory names a new login for the ``store``, so that a migration shuts the old one out."""
-    return bool((store.get("fence") or {}).get("new"))
-
-
-def grouped(pairs: Iterable[tuple]) -> dict:
-    """Each key of the (key, value) ``pairs`` with the list of its values, both in the order of the pairs."""
-    found: dict = {}
-    for key, value in pairs:
-        found.setdefault(key, []).append(value)
-    return found

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The plan of the whole fleet: all refusals at once, and the table that a person reads."""
+"""The plan of the whole fleet: that of each service, and all refusals at once."""
 
 from __future__ import annotations
 
@@ -14,24 +14,12 @@ from ..refusal import Refusal
 from .checks import fence, inventory, kept_plan
 from .checks.dependents import dependents, depends, unseen, words
 from .checks.shared_files import shared_file_facts
-from .facts import (
-    GO_BACK,
-    LEFT_ALONE,
-    MIGRATE,
-    MOVES,
-    NOTHING,
-    REFUSED,
-    RENAME,
-    Node,
-    Request,
-    Service,
-    Timelock,
-    config_of,
-    grouped,
-)
+from .course import LEFT_ALONE, MIGRATE, MOVES, NOTHING, REFUSED, RENAME
+from .facts import Request, Service, Timelock
 from .next_command import next_command
-from .outputs.status import note_lines, status_of
-from .procedures import rehearsal
+from .nodes import Node, config_of
+from .outputs.status import status_of
+from .outputs.table import diff_lines, rehearsal_lines, table
 from .procedures.rename import wrong_request
 from .procedures.rollback import without_timelock
 from .service import plan_service
@@ -39,18 +27,6 @@ from .service_plan import ServicePlan
 from .sessions.pods import with_sockets
 from .sessions.visibility import clients_of, note_overlooked_clients, other_clients, unidentified_clients
 from .ways_out import Choice, choose, note_on_choice
-
-
-def alike(diffs: dict) -> list:
-    """(nodes, diff) pairs that group the nodes with equal ``diffs``. Nodes without a diff are left out."""
-    found = grouped((text, node) for node, text in diffs.items() if text)
-    return [(nodes, text) for text, nodes in found.items()]
-
-
-def diff_lines(plans: dict) -> list:
-    """The diffs of all services as lines of text, each headed by the names of its nodes."""
-    changes = [change for plan in plans.values() for change in alike(plan["diffs"])]
-    return [printable(line) for nodes, text in changes for line in (f"{', '.join(nodes)}:", *text.splitlines())]
 
 
 def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dict:
@@ -149,7 +125,7 @@ def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dic
         "refused": bool(fleet) or (len(refused) > len(left_out) and not goes_on),
         "left_out": left_out,
         "table": [printable(line) for line in (*table(plans), *words(edges))],
-        "rehearsal_lines": [printable(line) for line in rehearsal.rehearsal_lines(plans)],
+        "rehearsal_lines": [printable(line) for line in rehearsal_lines(plans)],
         "diff_lines": diff_lines(plans),
         "depends": edges,
         "clients": clients,
@@ -228,43 +204,3 @@ def _identified(services: dict, stores: dict) -> dict:
         config = next(filter(None, map(config_of, members)), {})
         found[name] = (config.get("namespace"), bound_of((stores.get(name) or {}).get("identity") or {}))
     return found
-
-
-def _namespace_words(plan: dict) -> str:
-    name = str(plan["namespace"] or "?")
-    if plan["renamed_from"] and plan["todo"] == GO_BACK:
-        return plan["renamed_from"]
-    return f"{plan['renamed_from']} -> {name}" if plan["renamed_from"] else name
-
-
-def _timelock_words(plan: dict) -> str:
-    """If the namespace's counter was not queried, refusals that depend on it only come later."""
-    if not plan["namespace"] and plan["timelock"] == "free":
-        return "?"
-    asked = plan["fresh_timestamp"] is not None or plan["timelock"] == "unusable"
-    return plan["timelock"] if asked else f"{plan['timelock']}, not asked"
-
-
-def table(plans: dict) -> list:
-    """The plan as lines of text, one a service, then the notes in full."""
-    heads = ("SERVICE", "NAMESPACE", "STORE", "STATE", "BOUND", "TIMELOCK", "PROOFS", "WOULD")
-    rows = [heads]
-    for name, plan in plans.items():
-        seen = [proof for proof in plan["proofs"].values() if proof["process"] and proof["sessions"]]
-        number = plan["bound"] if plan["bound"] is not None else plan["backup"]
-        goes_on = plan["resuming"] and plan["todo"] != REFUSED and "choice" not in plan
-        rows.append(
-            (
-                name,
-                _namespace_words(plan),
-                str((plan["identity"] or {}).get("type", "?")),
-                str(plan["store"] or "?"),
-                "?" if number is None else str(number),
-                _timelock_words(plan),
-                f"{len(seen)}/{len(plan['nodes'])} nodes",
-                plan["todo"] + (" (resume)" if goes_on else ""),
-            )
-        )
-    widths = [max(len(row[column]) for row in rows) for column in range(len(heads))]
-    lines = ["  ".join(cell.ljust(width) for cell, width in zip(row, widths)).rstrip() for row in rows]
-    return [*lines, *note_lines(plans)]

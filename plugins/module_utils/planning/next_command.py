@@ -16,7 +16,9 @@ from ..refusal import Refusal
 from .checks.manual_migration import needed_repair
 from .checks.node_checks import DOWN
 from .checks.record_checks import refuse_locked
-from .facts import EMBEDDED_MODES, HELD, MOVES, NEW_LIST, RENAME, REVERSE, ROLLING, WAS_PUT_BACK, Service
+from .course import MOVES, NEW_LIST, RENAME, REVERSE, ROLLING, WAS_PUT_BACK
+from .facts import Service
+from .nodes import EMBEDDED_MODES, HELD
 from .service import plan_service
 from .ways_out import ABORT, RESUME, Choice, asking, choose, number_to_vouch_for, timelock_is_away
 

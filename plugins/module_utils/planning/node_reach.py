@@ -18,7 +18,7 @@ from ..client_config.reading import TIMELOCK
 from ..client_config.timelock_connection import connection_of
 from ..refusal import Refusal
 from ..timelock.servers import parse_servers
-from .facts import Node
+from .nodes import Node
 
 
 def first_reach_request(params: dict) -> dict | None:

@@ -9,7 +9,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from .facts import HELD, TIMELOCK, Node, grouped
+from .grouping import group_by_text
+from .nodes import HELD, TIMELOCK, Node
 from .service_plan import ServicePlan
 
 SERVING, NOT_SERVING, DOWN, UNKNOWN = "serving", "not serving", "down", "unknown"
@@ -18,8 +19,6 @@ IN_PART = "serving in part"
 
 CLOCK_SECONDS = 1.0
 """The age of a process is not known more exactly."""
-
-_NAMES = 6
 
 
 class NodeState(NamedTuple):
@@ -116,18 +115,6 @@ def describe_nodes(states: Mapping[str, NodeState], instead: Mapping[str, str] |
     """The nodes, grouped by their state or by the words to say ``instead``: ``orders-1: down; orders-2: serving``."""
     texts = {**{node: one.description for node, one in states.items()}, **(instead or {})}
     return "; ".join(f"{nodes}: {text}" for text, nodes in group_by_text(texts))
-
-
-def group_by_text(texts: Mapping[str, str]) -> list[tuple[str, str]]:
-    """Each of the nodes' ``texts`` once, with the nodes that have it."""
-    groups = grouped((text, node) for node, text in texts.items())
-    return [(text, abbreviate_names(nodes)) for text, nodes in groups.items()]
-
-
-def abbreviate_names(names: Sequence[str]) -> str:
-    """The names, or the first of them if they would fill the screen."""
-    more = f" and {len(names) - _NAMES} more" if len(names) > _NAMES else ""
-    return ", ".join(names[:_NAMES]) + more
 
 
 def availability(states: Mapping[str, NodeState]) -> str | None:

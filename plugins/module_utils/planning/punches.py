@@ -12,7 +12,7 @@ from dataclasses import asdict
 
 from ..refusal import Refusal
 from ..stores.interface import Store
-from .facts import Node
+from .nodes import Node
 
 _MINUTE, _HOUR, _DAY = 60_000, 3_600_000, 86_400_000
 _AGO = (0, 15 * _MINUTE, _HOUR, 4 * _HOUR, _DAY, 3 * _DAY, 7 * _DAY, 14 * _DAY, 30 * _DAY, 90 * _DAY, 365 * _DAY)

@@ -16,24 +16,10 @@ from .checks.configuration_checks import is_on_another_timelock, lists_of_server
 from .checks.manual_migration import needed_repair, requested_repair
 from .checks.timestamp_source_checks import find_drift, note_rewritten_at_start
 from .checks.workloads import check_workloads
-from .facts import (
-    GO_BACK,
-    HELD,
-    MIGRATE,
-    MOVES,
-    NEW,
-    NEW_LIST,
-    REFUSED,
-    REHEARSE,
-    RENAME,
-    REVERSE,
-    ROLLING,
-    START,
-    Course,
-    Request,
-    Service,
-)
+from .course import GO_BACK, MIGRATE, MOVES, NEW, NEW_LIST, REFUSED, REHEARSE, RENAME, REVERSE, ROLLING, START, Course
+from .facts import Request, Service
 from .node_state import NodeState
+from .nodes import HELD
 from .procedures import migrate, new_service, put_back, rehearsal, rename, rollback as reverse, server_list
 from .sessions import others as other_sessions, visibility as session_visibility
 

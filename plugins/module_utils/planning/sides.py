@@ -18,7 +18,9 @@ from ..bound import ACTIVE
 from ..refusal import Refusal
 from .ansible_errors import unread_host
 from .checks.record_checks import check_no_other_procedure
-from .facts import HELD, MIGRATE, MOVES, RENAME, REVERSE, TIMELOCK, Course, Node, Service
+from .course import MIGRATE, MOVES, RENAME, REVERSE, Course
+from .facts import Service
+from .nodes import HELD, TIMELOCK, Node
 from .starts import EMBEDDED, UNKNOWN, Standing, decide_starts, timelock_side
 
 NOT_WRITABLE = "config-not-writable"

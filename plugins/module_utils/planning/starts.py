@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import NamedTuple
 
-from .facts import HELD
+from .nodes import HELD
 
 EMBEDDED, UNKNOWN = "embedded", "unknown"
 

@@ -7,9 +7,9 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Mapping, Sequence
 
-from .checks.shared_files import rounds_without_shared_files
-from .facts import MOVES
+from .course import MOVES
 
 NO_HOST = "all:!all"
 
@@ -52,3 +52,23 @@ def processors() -> int:
     """The number of processors that this process may use."""
     # Only Linux tells which processors a process may use.
     return len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
+
+
+def rounds_without_shared_files(plans: Mapping[str, Mapping], sizes: Sequence[int]) -> list[list[str]]:
+    """The names of ``plans`` in rounds of these ``sizes``, of which the last holds for all later ones.
+
+    A service that shares a file with one of its round waits for a later round.
+    """
+    rounds: list[list[str]] = []
+    waiting = list(plans)
+    while waiting:
+        size = sizes[min(len(rounds), len(sizes) - 1)]
+        taken: dict[str, None] = {}
+        for name in waiting:
+            if len(taken) == size:
+                break
+            if not any(other in taken for other in plans[name].get("shares_with", ())):
+                taken[name] = None
+        rounds.append(list(taken))
+        waiting = [name for name in waiting if name not in taken]
+    return rounds

@@ -15,7 +15,9 @@ from ..timelock.servers import in_order
 from .checks.first_start import has_ended, has_served
 from .checks.manual_migration import needed_repair
 from .checks.timelock_checks import highest_known
-from .facts import HELD, MIGRATE, NEW_LIST, RENAME, REVERSE, Service
+from .course import MIGRATE, NEW_LIST, RENAME, REVERSE
+from .facts import Service
+from .nodes import HELD
 
 RESUME, ABORT = "resume", "abort"
 

@@ -9,8 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 
 from ..planning.checks.client_migration import AUTOMATED
-from ..planning.facts import GO_BACK, HELD, MIGRATE, REHEARSE, RENAME, ROLLING, Node
+from ..planning.course import GO_BACK, MIGRATE, REHEARSE, RENAME, ROLLING
 from ..planning.node_state import NodeState
+from ..planning.nodes import HELD, Node
 from ..planning.service_plan import ServicePlan
 from ..proofs import age
 from ..refusal import Refusal

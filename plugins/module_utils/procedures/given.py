@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
-from ..planning.facts import MIGRATE, REVERSE
+from ..planning.course import MIGRATE, REVERSE
 from ..planning.service_plan import NOTHING, ServicePlan
 from ..planning.starts import EMBEDDED, timelock_side
 from ..run.operation import Result

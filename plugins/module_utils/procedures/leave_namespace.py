@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from ..operations.timestamp_info import timestamp_info
-from ..planning.facts import REVERSE
+from ..planning.course import REVERSE
 from ..run.operation import Result
 from ..timelock.cluster import clocks_ahead, is_idle
 from .checks.migration import are_young

@@ -10,7 +10,7 @@ from ..operations.timelock_fast_forward import timelock_fast_forward
 from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_invalidate import timestamp_invalidate
 from ..planning.checks.client_migration import AUTOMATED
-from ..planning.facts import RENAME
+from ..planning.course import RENAME
 from ..run.operation import Result, went_wrong
 from .checks import migration as checks
 from .coordinator import (

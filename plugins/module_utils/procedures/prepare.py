@@ -11,7 +11,7 @@ import time
 from ..operations.kvs_sessions_info import kvs_sessions_info
 from ..operations.timestamp_trial import timestamp_trial
 from ..planning.checks.client_migration import AUTOMATED
-from ..planning.facts import GO_BACK, MIGRATE, NEW_LIST, RENAME, REVERSE
+from ..planning.course import GO_BACK, MIGRATE, NEW_LIST, RENAME, REVERSE
 from ..planning.service_plan import ServicePlan
 from ..refusal import Refusal
 from ..run.operation import Result

@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ..planning.facts import NEW_LIST, WAS_PUT_BACK
+from ..planning.course import NEW_LIST, WAS_PUT_BACK
 from ..refusal import Refusal
 from .checks.migration import proofs_of_nodes
 from .coordinator import Coordinator, update_record

@@ -10,7 +10,7 @@ import time
 from collections.abc import Sequence
 
 from ..operations.timestamp_info import timestamp_info
-from ..planning.facts import REHEARSED, ROLLING
+from ..planning.course import REHEARSED, ROLLING
 from ..refusal import Refusal
 from ..run.operation import Result
 from .arguments import served_for

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from itertools import chain
 
-from ..planning.facts import NEW_LIST
+from ..planning.course import NEW_LIST
 from ..refusal import Refusal
 from ..run.operation import Result
 from ..timelock.servers import in_order

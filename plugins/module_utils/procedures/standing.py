@@ -11,7 +11,8 @@ from collections.abc import Iterable, Sequence
 
 from ..node.files.disk import FREE_SPACE
 from ..node.online import FREE_THE_PORT
-from ..planning.facts import HELD, RENAME
+from ..planning.course import RENAME
+from ..planning.nodes import HELD
 from ..planning.sides import NOT_WRITABLE
 from ..planning.starts import EMBEDDED, UNKNOWN, Standing, Starts, decide_starts
 from ..refusal import Refusal

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from typing import NamedTuple
 
-from ..planning.facts import grouped
+from ..planning.grouping import grouped
 from ..procedures.table import PUT_BACK, STOPS, procedure_taken, steps_of
 from ..proofs import SERVING
 from ..run import journal

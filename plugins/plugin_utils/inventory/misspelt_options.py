@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from difflib import SequenceMatcher, get_close_matches
 
-from ...module_utils.planning.outputs.workflow import JOB
+from ...module_utils.planning.checks.workflow_job import JOB
 from ...module_utils.printable import key_name, printable
 from .internal_variables import internal_names
 from .option_kinds import OPTION_NAMES

@@ -18,7 +18,7 @@ from ansible.inventory.group import Group, to_safe_group_name
 from ansible.inventory.host import Host
 from ansible.template import Templar
 
-from ...module_utils.planning.facts import grouped
+from ...module_utils.planning.grouping import grouped
 from .task_variables import TaskVariables
 from .variable_places import Place, VariablePlaces, texts_in
 

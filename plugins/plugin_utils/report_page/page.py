@@ -13,10 +13,10 @@ from pathlib import Path
 from jinja2 import Environment, FileSystemLoader, StrictUndefined
 from markupsafe import Markup
 
-from ...module_utils.planning.facts import REVERSE
-from ...module_utils.planning.fleet import alike
+from ...module_utils.planning.course import REVERSE
 from ...module_utils.planning.outputs import verdict
 from ...module_utils.planning.outputs.expected import format_duration, seconds_of
+from ...module_utils.planning.outputs.table import alike
 from ...module_utils.procedures import table as steps
 from ...module_utils.report.outage import Part
 from ...module_utils.report.unchecked import UNPROVABLE

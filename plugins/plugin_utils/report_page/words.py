@@ -6,7 +6,8 @@
 
 from __future__ import annotations
 
-from ...module_utils.planning.facts import ACCEPTED, GO_BACK, NEW_LIST, REHEARSE, RENAME, REVERSE, START
+from ...module_utils.planning.course import GO_BACK, NEW_LIST, REHEARSE, RENAME, REVERSE, START
+from ...module_utils.planning.facts import ACCEPTED
 from ...module_utils.planning.outputs import verdict
 from ...module_utils.procedures.table import PUT_BACK, ROLLBACK_STEPS
 from ...module_utils.report.history import BOUND, FRESH

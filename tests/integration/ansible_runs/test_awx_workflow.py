@@ -12,13 +12,13 @@ import os
 import threading
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.document import FORMAT
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.workflow import (
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.workflow_job import (
     JOB,
     refuse_job,
     success_statistic,
-    workflow as workflow_of,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.document import FORMAT
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.workflow import workflow as workflow_of
 
 from lab import playbooks
 from support.fleets.fleet import Run

@@ -13,7 +13,8 @@ import sys
 from pathlib import Path
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.workflow import JOB, read_plan, workflow
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.workflow_job import JOB
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.workflow import read_plan, workflow
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run import journal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.holder import holder_gone
 

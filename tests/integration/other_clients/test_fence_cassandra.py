@@ -18,7 +18,8 @@ import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.fleet_plan import fence_look
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.kvs_login import kvs_login
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.fence import against_shutting_out
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import Node, Service, Timelock
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import Service, Timelock
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import NODE_KINDS, Guard, stamp_now
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller

@@ -10,13 +10,9 @@ import time
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_info import describe_store
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks import wall_clock_checks
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import (
-    Course,
-    Node,
-    Request,
-    Service,
-    Timelock,
-)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.course import Course
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import Request, Service, Timelock
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.punches import read_punches
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import key_of

@@ -15,7 +15,8 @@ from typing import Mapping
 from ...bound import ACTIVE
 from ...client_config.versions import parse_version
 from ...refusal import Refusal
-from ..facts import Course, Service
+from ..course import Course
+from ..facts import Service
 
 MANUAL, AUTOMATED = "manual", "automated"
 RELATIONAL_SINCE = (0, 253, 2)

@@ -10,7 +10,11 @@ from ...bound import ACTIVE, INVALIDATED
 from ...client_config.reading import LEADER
 from ...refusal import Refusal
 from ...timelock.servers import in_common, in_order
-from ..facts import HELD, MIGRATE, REVERSE, TIMELOCK, Course, Node, Record, Service, grouped
+from ..course import MIGRATE, REVERSE, Course
+from ..facts import Service
+from ..grouping import grouped
+from ..nodes import HELD, TIMELOCK, Node
+from ..on_record import OnRecord
 from .first_start import corrected_nodes, has_served
 
 _OF_ALL = ("namespace", "store", "kvs")
@@ -155,17 +159,17 @@ def check_namespace_on_record(service: Service, _course: Course) -> list:
     return _on_left_namespace(service.read, service.record) + _on_other_namespace(service.read, service.record)
 
 
-def _is_ahead(node: Node, record: Record) -> bool:
+def _is_ahead(node: Node, record: OnRecord) -> bool:
     """Whether ``node`` has obeyed a run that the ``record`` has forgotten."""
     return node.obeyed_epoch > record.epoch
 
 
-def is_of_later_run(node: Node, record: Record) -> bool:
+def is_of_later_run(node: Node, record: OnRecord) -> bool:
     """Whether ``node`` got its file from a run that the ``record`` has forgotten."""
     return _is_ahead(node, record) and bool(node.probe.get("as_switched"))
 
 
-def _judged_by(record: Record, nodes: list) -> list:
+def _judged_by(record: OnRecord, nodes: list) -> list:
     """The nodes whose namespace the ``record`` can judge.
 
     A record restored from an older copy of the store does not know the files that a later run has switched in.
@@ -173,7 +177,7 @@ def _judged_by(record: Record, nodes: list) -> list:
     return [node for node in nodes if not is_of_later_run(node, record)]
 
 
-def _on_left_namespace(nodes: list, record: Record) -> list:
+def _on_left_namespace(nodes: list, record: OnRecord) -> list:
     """Refusals for nodes that are back on the namespace from before a rename."""
     left, now = record.get("renamed_from"), record.get("namespace")
     back = [node for node in _judged_by(record, nodes) if left and node.namespace == left != now]
@@ -196,7 +200,7 @@ def _on_left_namespace(nodes: list, record: Record) -> list:
     return refusals
 
 
-def _on_other_namespace(nodes: list, record: Record) -> list:
+def _on_other_namespace(nodes: list, record: OnRecord) -> list:
     """Refusals for nodes on TimeLock with a namespace that the ``record`` knows nothing of.
 
     That namespace's counter is unrelated to the timestamps that the service got before.
@@ -214,7 +218,7 @@ def _on_other_namespace(nodes: list, record: Record) -> list:
     return [Refusal("config-other-timelock", f"{found}, but the service's record has the namespace {now}.", do)]
 
 
-def _unless_forgotten(do: str, nodes: list, record: Record) -> str:
+def _unless_forgotten(do: str, nodes: list, record: OnRecord) -> str:
     """``do``, unless the record has forgotten a run that may have renamed the service."""
     return _LEARN_WHICH if any(_is_ahead(node, record) for node in nodes) else do
 

@@ -12,7 +12,8 @@ from urllib.parse import urlsplit
 from ...bound import INVALIDATED
 from ...client_config.versions import parse_version
 from ...refusal import Refusal
-from ..facts import config_of, grouped
+from ..grouping import grouped
+from ..nodes import config_of
 
 NO_ENDPOINTS_SINCE = (0, 903, 0)
 """From this version on, a service issues no timestamps to other services (release notes 0.903.0)."""

@@ -18,7 +18,9 @@ from ...identity import same_kvs
 from ...refusal import Refusal
 from ...stores.clients.messages import named_like_nodes
 from ...stores.session_names import describe_sessions
-from ..facts import TIMELOCK, Course, Service
+from ..course import Course
+from ..facts import Service
+from ..nodes import TIMELOCK
 
 _KNOWN = (
     "See that every node of the database cluster is up, and that the login works now, before the run disables it."

@@ -9,7 +9,9 @@ from __future__ import annotations
 from ...addresses import split
 from ...refusal import Refusal
 from ...timelock.servers import places
-from ..facts import HELD, MIGRATE, TIMELOCK, Course, Node, Service
+from ..course import MIGRATE, Course
+from ..facts import Service
+from ..nodes import HELD, TIMELOCK, Node
 
 
 def has_served(service: Service) -> bool:

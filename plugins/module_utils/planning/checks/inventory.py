@@ -16,7 +16,9 @@ from ...printable import limit_to
 from ...proofs import REASONS, require_reason
 from ...refusal import Refusal
 from ...timelock.servers import in_order
-from ..facts import RENAME, REVERSE, TIMELOCK, config_of, grouped
+from ..course import RENAME, REVERSE
+from ..grouping import grouped
+from ..nodes import TIMELOCK, config_of
 from .version_checks import check_server_is_safe
 
 

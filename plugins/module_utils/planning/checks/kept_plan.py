@@ -6,13 +6,10 @@
 
 from __future__ import annotations
 
-import json
-
-from ... import sizes
 from ...bound import MAX_LONG, parse_number
 from ...identity import later_identity
 from ...refusal import Refusal
-from ..facts import MIGRATE, MOVES, NEW, NOTHING, REFUSED, REHEARSE
+from ..course import MIGRATE, MOVES, NEW, NOTHING, REFUSED, REHEARSE
 
 _NAMES = {
     "nodes": "its nodes",
@@ -27,27 +24,6 @@ _OF_A_RUN = ("nodes", "namespace", "version", "migration")
 """The keys that an unfinished run does not change."""
 
 _NEEDED = {*_NAMES, "diffs", "todo", "identity", "bound"}
-
-
-def require_readable(path: str) -> None:
-    """Raise Refusal ``plan-stale`` unless ``path`` is a file that can be read, and no larger than a plan may be."""
-    try:
-        sizes.opened(path, sizes.PLAN).close()
-    except OSError as error:
-        do = "Correct timelock_plan_file."
-        do += " If it is a plan, make smaller ones with --limit." if isinstance(error, sizes.TooLarge) else ""
-        raise Refusal("plan-stale", f"The file {path} cannot be read: {error.strerror}.", do) from None
-
-
-def parse_plan(text: str, name: str) -> dict:
-    """The plan in the ``text`` of the file ``name``. Raises Refusal ``plan-stale``."""
-    try:
-        plan = json.loads(text.lstrip("\ufeff"))
-    except (ValueError, RecursionError) as error:
-        raise Refusal("plan-stale", f"{name} is not JSON: {error}.") from None
-    if not isinstance(plan, dict):
-        raise Refusal("plan-stale", f"{name} holds no plan.")
-    return plan
 
 
 def hold_to(kept: dict, name: str, plan: dict) -> dict:

@@ -13,7 +13,9 @@ from __future__ import annotations
 
 from ...bound import ACTIVE
 from ...refusal import Refusal
-from ..facts import RENAME, REVERSE, TIMELOCK, Course, Service
+from ..course import RENAME, REVERSE, Course
+from ..facts import Service
+from ..nodes import TIMELOCK
 
 BACKUP = "backup"
 """The backup is to be brought to where AtlasDB looks for it, and the rest of the handover done."""

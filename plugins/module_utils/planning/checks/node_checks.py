@@ -12,7 +12,10 @@ from ...bound import ACTIVE
 from ...node.files.hold import GIVE_BACK
 from ...refusal import Refusal
 from ..ansible_errors import unread_host
-from ..facts import EMBEDDED_MODES, HELD, MIGRATE, RENAME, REVERSE, TIMELOCK, Course, Node, Service, grouped
+from ..course import MIGRATE, RENAME, REVERSE, Course
+from ..facts import Service
+from ..grouping import grouped
+from ..nodes import EMBEDDED_MODES, HELD, TIMELOCK, Node
 from ..sessions.visibility import nodes_without_session, sessions_seen
 from .manual_migration import refuse_unseen_nodes
 from .record_checks import check_no_other_procedure

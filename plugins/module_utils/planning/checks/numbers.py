@@ -9,7 +9,7 @@ from __future__ import annotations
 from ...bound import ACTIVE, INVALIDATED
 from ...refusal import Refusal
 from ...stores.interface import PUNCH_TABLE
-from ..facts import Record
+from ..on_record import OnRecord
 
 
 def issued(backup: int | None, corroboration: list, record: dict | None) -> list:
@@ -60,7 +60,7 @@ def contradiction(state: dict, record: dict | None, fresh: int | None = None, lo
     number = state["bound"] if state["state"] == ACTIVE else state["backup"]
     if number is None:
         return None
-    on_timelock, witnesses = lost or Record(record or {}).client_may_migrate, state["corroboration"]
+    on_timelock, witnesses = lost or OnRecord(record or {}).client_may_migrate, state["corroboration"]
     if state["state"] != ACTIVE or (on_timelock and fresh is None):
         witnesses = [one for one in witnesses if one["source"] != PUNCH_TABLE]
     wrong = witness_above(number, witnesses, fresh if on_timelock else None)

@@ -10,7 +10,10 @@ from ...client_config.versions import parse_version
 from ...node.tls.client_ssl import FAILS, MAY_FAIL, UNCHECKED, Finding
 from ...node.tls.reach import ROUTE_CODE
 from ...refusal import Refusal
-from ..facts import LEFT_ALONE, NOTHING, Course, Node, Service, grouped
+from ..course import LEFT_ALONE, NOTHING, Course
+from ..facts import Service
+from ..grouping import grouped
+from ..nodes import Node
 
 NOT_CHECKED = "not checked: "
 """The prefix of a note that the report repeats among what was not checked."""

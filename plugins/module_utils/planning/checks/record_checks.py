@@ -11,7 +11,9 @@ import re
 from ...identity import later_identity
 from ...node.files.epoch import SERVER_LIST
 from ...refusal import Refusal
-from ..facts import HELD, MIGRATE, RENAME, REVERSE, Course, Service, note_accepted
+from ..course import MIGRATE, RENAME, REVERSE, Course
+from ..facts import Service, note_accepted
+from ..nodes import HELD
 from .configuration_checks import GIVE_IT_THEIRS
 
 _UNFINISHED = {

@@ -10,9 +10,9 @@ Each stages the whole file, made from what it finds at its turn. So they move on
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 
-from ..facts import config_of
+from ..nodes import config_of
 
 
 def shared_file_facts(services: Mapping[str, list]) -> dict[str, dict]:
@@ -38,23 +38,3 @@ def shared_file_facts(services: Mapping[str, list]) -> dict[str, dict]:
         }
         for name, nodes in services.items()
     }
-
-
-def rounds_without_shared_files(plans: Mapping[str, Mapping], sizes: Sequence[int]) -> list[list[str]]:
-    """The names of ``plans`` in rounds of these ``sizes``, of which the last holds for all later ones.
-
-    A service that shares a file with one of its round waits for a later round.
-    """
-    rounds: list[list[str]] = []
-    waiting = list(plans)
-    while waiting:
-        size = sizes[min(len(rounds), len(sizes) - 1)]
-        taken: dict[str, None] = {}
-        for name in waiting:
-            if len(taken) == size:
-                break
-            if not any(other in taken for other in plans[name].get("shares_with", ())):
-                taken[name] = None
-        rounds.append(list(taken))
-        waiting = [name for name in waiting if name not in taken]
-    return rounds

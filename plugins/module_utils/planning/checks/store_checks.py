@@ -10,7 +10,8 @@ from ...bound import ACTIVE
 from ...printable import printable
 from ...refusal import Refusal
 from ...stores.interface import THE_STORE, WAY_BACK, Finding
-from ..facts import MIGRATE, RENAME, REVERSE, Course, Service
+from ..course import MIGRATE, RENAME, REVERSE, Course
+from ..facts import Service
 from .manual_migration import MISPLACED, requested_repair
 from .numbers import contradiction
 from .record_checks import check_no_other_procedure

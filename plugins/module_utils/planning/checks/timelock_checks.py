@@ -15,7 +15,10 @@ from ...refusal import Refusal
 from ...run.journal import CHANGED, EFFECTS
 from ...server.configuration import SMALLEST_CLUSTER
 from ...timelock.servers import in_common
-from ..facts import HELD, OF_TIMELOCK, TIMELOCK, Course, Node, Record, Service
+from ..course import Course
+from ..facts import OF_TIMELOCK, Service
+from ..nodes import HELD, TIMELOCK, Node
+from ..on_record import OnRecord
 from .configuration_checks import is_of_later_run
 from .inventory import services_of
 from .manual_migration import DO, needed_repair, requested_repair
@@ -36,13 +39,13 @@ def own_namespaces(
     found: set = set()
     for name, members in services_of(nodes).items():
         store = stores.get(name) or {}
-        record = Record(store.get("record") or {})
+        record = OnRecord(store.get("record") or {})
         if record.holder_of_another(take_over, holder_gone) is None:
             found |= _own([Node.of(node) for node in members], members[0]["adopt_namespace"], store, record, servers)
     return sorted(found)
 
 
-def _own(nodes: list, adopted: bool, store: Mapping, record: Record, servers: list) -> set:
+def _own(nodes: list, adopted: bool, store: Mapping, record: OnRecord, servers: list) -> set:
     read = [node for node in nodes if node.config]
     used = {node.namespace for node in read}
     said = adopted or any(node.mode == TIMELOCK for node in read)

@@ -14,7 +14,9 @@ from ...node.files.rewriting import SETTINGS, UNDONE
 from ...refusal import Refusal
 from ...route import current_route
 from ...timelock.servers import parse_server
-from ..facts import EMBEDDED_MODES, MIGRATE, RENAME, REVERSE, TIMELOCK, Course, Node, Service
+from ..course import MIGRATE, RENAME, REVERSE, Course
+from ..facts import Service
+from ..nodes import EMBEDDED_MODES, TIMELOCK, Node
 from .configuration_checks import is_on_another_timelock
 from .manual_migration import refuse_unseen_nodes
 from .record_checks import check_record_knows_runs

@@ -15,7 +15,8 @@ from typing import NamedTuple
 from ...client_config.versions import parse_version
 from ...refusal import Refusal
 from ...server.versions import ISSUES_ONCE, PACKAGED
-from ..facts import LEFT_ALONE, NOTHING, Course, Service
+from ..course import LEFT_ALONE, NOTHING, Course
+from ..facts import Service
 from .reach_checks import NOT_CHECKED
 
 _LAST_UNSAFE_PACKAGE = (0, 438, 0)

@@ -22,7 +22,9 @@ from typing import Mapping
 from ...client_config.reading import LEADER
 from ...client_config.versions import parse_version
 from ...refusal import Refusal
-from ..facts import EMBEDDED_MODES, MOVES, OF_TIMELOCK, Course, Node, Service
+from ..course import MOVES, Course
+from ..facts import OF_TIMELOCK, Service
+from ..nodes import EMBEDDED_MODES, Node
 
 WHEN_IDLE_SINCE = (0, 158, 6)
 """From this version on, a client punches a timestamp even while it is idle (release notes)."""

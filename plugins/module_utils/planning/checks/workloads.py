@@ -10,7 +10,10 @@ import re
 from collections.abc import Iterator
 
 from ...refusal import Refusal
-from ..facts import MIGRATE, MOVES, NEW_LIST, REVERSE, ROLLING, TIMELOCK, Course, Node, Service, asks_for_fence
+from ..course import MIGRATE, MOVES, NEW_LIST, REVERSE, ROLLING, Course
+from ..facts import Service
+from ..nodes import TIMELOCK, Node
+from ..store_look import asks_for_fence
 from .client_migration import AUTOMATED
 
 _UNSUPPORTED = "workload-unsupported"

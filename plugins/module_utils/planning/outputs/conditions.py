@@ -11,6 +11,7 @@ from datetime import datetime, timezone
 from typing import NamedTuple
 
 from ...run import journal
+from ..grouping import group_by_text
 from ..node_state import (
     CLOCK_SECONDS,
     DOWN,
@@ -20,7 +21,6 @@ from ..node_state import (
     UNKNOWN,
     NodeState,
     describe_nodes,
-    group_by_text,
     states_of,
 )
 from ..service_plan import ServicePlan

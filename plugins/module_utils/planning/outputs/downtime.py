@@ -10,7 +10,8 @@ from collections.abc import Mapping
 from datetime import datetime
 from typing import Any
 
-from ..node_state import abbreviate_names, states_of
+from ..grouping import abbreviate_names
+from ..node_state import states_of
 from ..service_plan import ServicePlan
 
 

@@ -15,7 +15,8 @@ from statistics import median
 from typing import NamedTuple
 
 from ...run import journal
-from ..facts import MIGRATE, MIGRATED, RENAME, RENAMED, REVERSE, REVERSED, grouped
+from ..course import MIGRATE, MIGRATED, RENAME, RENAMED, REVERSE, REVERSED
+from ..grouping import grouped
 from ..waves import processors
 
 _ENDS = {MIGRATE: MIGRATED, REVERSE: REVERSED, RENAME: RENAMED}

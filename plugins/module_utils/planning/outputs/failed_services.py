@@ -10,7 +10,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Callable, List, NamedTuple
 
 from ...printable import printable
-from ..node_state import SERVING, UNKNOWN, abbreviate_names, availability, group_by_text, states_of
+from ..grouping import abbreviate_names, group_by_text
+from ..node_state import SERVING, UNKNOWN, availability, states_of
 from ..service_plan import ServicePlan
 from .conditions import describe_service, log_causes, shortened
 from .status import STATUS, Instruction, instructions, status_of

@@ -9,8 +9,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from ...bound import INVALIDATED
-from ..facts import MIGRATE, RENAME, REVERSE
-from ..node_state import SERVING, abbreviate_names, states_of
+from ..course import MIGRATE, RENAME, REVERSE
+from ..grouping import abbreviate_names
+from ..node_state import SERVING, states_of
 from ..service_plan import ServicePlan
 
 _STORE_IS = {MIGRATE: "Its store is migrated", REVERSE: "Its store is rolled back", RENAME: "Its namespace is renamed"}

@@ -11,8 +11,8 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from ...printable import printable
-from ..facts import MIGRATE, MOVES, REFUSED
-from ..fleet import table
+from ..course import MIGRATE, MOVES, REFUSED
+from .table import table
 
 
 def shown_table(plan: Mapping[str, Any]) -> list[str]:

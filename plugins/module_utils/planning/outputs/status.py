@@ -11,11 +11,12 @@ from typing import Any, Callable, Mapping, NamedTuple, Optional
 from ...bound import ACTIVE, INVALIDATED
 from ...printable import printable
 from ..checks.node_checks import DOWN
-from ..facts import EMBEDDED_MODES, NEW, OF_TIMELOCK, RENAME, REVERSE
+from ..course import NEW, RENAME, REVERSE
+from ..grouping import group_by_text
 from ..next_command import NUMBER, Next
-from ..node_state import DOWN as IS_DOWN, IN_PART, NOT_SERVING, availability, group_by_text, states_of
+from ..node_state import DOWN as IS_DOWN, IN_PART, NOT_SERVING, availability, states_of
+from ..nodes import EMBEDDED_MODES
 from ..service_plan import ServicePlan, service_plans
-from ..sessions.spare_poolers import UNNAMED
 from ..ways_out import ABORT
 from .conditions import (
     RESTARTING,
@@ -26,6 +27,7 @@ from .conditions import (
     is_only_starting,
     log_causes,
 )
+from .table import note_lines
 
 MUST_NOT_BE = (
     "timestamps-went-back",
@@ -187,13 +189,6 @@ def _purpose_of(fallback: str) -> str:
     if fallback.startswith(f"{ABORT}.yml"):
         return TO_GIVE_UP
     return "If the cause cannot be fixed, go back to the old configuration. For that"
-
-
-def note_lines(services: Mapping) -> list:
-    """The notes on each service, as lines of text. Those that are true of all appear only once."""
-    notes = [(name, note) for name, service in services.items() for note in service["notes"]]
-    of_timelock = dict.fromkeys(note for _name, note in notes if note.startswith(OF_TIMELOCK) or note == UNNAMED)
-    return [f"{name}: note: {note}" for name, note in notes if note not in of_timelock] + list(of_timelock)
 
 
 def status_of(service: ServicePlan) -> dict:

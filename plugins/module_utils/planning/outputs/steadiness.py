@@ -9,7 +9,8 @@ from __future__ import annotations
 from typing import Any, Mapping, NamedTuple
 
 from ...refusal import Refusal
-from ..node_state import SERVING, UNKNOWN, NodeState, abbreviate_names, describe_nodes, states_of
+from ..grouping import abbreviate_names
+from ..node_state import SERVING, UNKNOWN, NodeState, describe_nodes, states_of
 from ..service_plan import ServicePlan
 from .conditions import log_causes
 

@@ -11,7 +11,7 @@ from typing import Mapping, NamedTuple, Optional
 from ...bound import ACTIVE
 from ...printable import printable
 from ...refusal import Refusal
-from ..facts import (
+from ..course import (
     GO_BACK,
     LEFT_ALONE,
     MIGRATED,

@@ -22,7 +22,9 @@ from ..checks import (
     version_checks,
     wall_clock_checks,
 )
-from ..facts import EMBEDDED_MODES, LEFT_ALONE, MIGRATE, NOTHING, TIMELOCK, Course, Service
+from ..course import LEFT_ALONE, MIGRATE, NOTHING, Course
+from ..facts import Service
+from ..nodes import EMBEDDED_MODES, TIMELOCK
 from ..sessions import visibility as session_visibility
 
 CHECKS = (

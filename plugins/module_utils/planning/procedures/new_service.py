@@ -14,7 +14,9 @@ from dataclasses import replace
 from ...refusal import Refusal
 from ..checks import store_checks
 from ..checks.record_checks import check_no_other_procedure
-from ..facts import EMBEDDED_MODES, NEW, NOTHING, Course, Service
+from ..course import NEW, NOTHING, Course
+from ..facts import Service
+from ..nodes import EMBEDDED_MODES
 from . import migrate
 
 _EMPTY = ("bound-absent", "bound-unreadable")

@@ -11,7 +11,9 @@ from dataclasses import replace
 from ...refusal import Refusal
 from ..checks import fence
 from ..checks.first_start import has_served
-from ..facts import HELD, MIGRATE, NEW_LIST, RENAME, REVERSE, TIMELOCK, Course, Service
+from ..course import MIGRATE, NEW_LIST, RENAME, REVERSE, Course
+from ..facts import Service
+from ..nodes import HELD, TIMELOCK
 from . import migrate, rename, rollback, server_list
 from .rehearsal import OF_TIMELOCK
 

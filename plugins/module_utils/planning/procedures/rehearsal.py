@@ -2,19 +2,18 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The checks and the course of a rehearsal, and what a plan says of earlier ones."""
+"""The checks and the course of a rehearsal."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from dataclasses import replace
-from typing import Any
 
 from ...bound import ACTIVE
 from ...client_config.reading import LEADER
 from ...refusal import Refusal
 from ..checks import reach_checks, timelock_checks
-from ..facts import LEFT_ALONE, MIGRATE, ROLLING, WAS_PUT_BACK, Course, Service, in_turns
+from ..course import LEFT_ALONE, MIGRATE, ROLLING, WAS_PUT_BACK, Course, in_turns
+from ..facts import Service
 from . import migrate
 
 
@@ -92,16 +91,3 @@ def check_as_migration(service: Service, planned: Course) -> list[Refusal | str]
 
 
 CHECKS = (check_as_migration, note_left_alone, check_node_to_spare)
-
-
-def rehearsal_lines(plans: Mapping[str, Mapping[str, Any]]) -> list[str]:
-    """Whether and when each service that is to be migrated was rehearsed."""
-    last = {name: plan["rehearsed"] for name, plan in plans.items() if plan["todo"] == MIGRATE and not plan["resuming"]}
-    said = [f"{name}: rehearsed at {one['at']}, {_how(one)}." for name, one in last.items() if one]
-    never = [name for name, one in last.items() if not one]
-    return said + ([f"Not rehearsed: {', '.join(never)}. rehearse.yml does that."] if never else [])
-
-
-def _how(rehearsed: Mapping[str, Any]) -> str:
-    outage = rehearsed["outage_seconds"]
-    return "one node at a time" if outage is None else f"with an outage of {outage} s"

@@ -18,7 +18,9 @@ from ..checks import (
     wall_clock_checks,
 )
 from ..checks.timelock_checks import OWN_NAMESPACES
-from ..facts import NOTHING, RENAME, TIMELOCK, Course, Service
+from ..course import NOTHING, RENAME, Course
+from ..facts import Service
+from ..nodes import TIMELOCK
 from ..sessions import visibility as session_visibility
 from ..sides import is_open
 

@@ -24,7 +24,9 @@ from ..checks import (
 )
 from ..checks.numbers import issued
 from ..checks.timelock_checks import highest_known
-from ..facts import HELD, MIGRATE, NOTHING, REVERSE, REVERSED, TIMELOCK, Course, Service
+from ..course import MIGRATE, NOTHING, REVERSE, REVERSED, Course
+from ..facts import Service
+from ..nodes import HELD, TIMELOCK
 from ..sessions import visibility as session_visibility
 
 AWAY = (

@@ -17,7 +17,9 @@ from ..checks import (
     timelock_checks,
     timestamp_source_checks,
 )
-from ..facts import HELD, NEW_LIST, NOTHING, Course, Service, in_turns
+from ..course import NEW_LIST, NOTHING, Course, in_turns
+from ..facts import Service
+from ..nodes import HELD
 
 
 def course(service: Service) -> Course:

@@ -15,7 +15,9 @@ from ...stores.clients.messages import AWAIT_THE_LOCK, advice, describe_lock_hol
 from ...stores.clients.poolers import without_spare_poolers
 from ...stores.clients.sessions import STORE
 from ...stores.session_names import describe_sessions
-from ..facts import MIGRATE, MOVES, RENAME, REVERSE, Course, Node, Service
+from ..course import MIGRATE, MOVES, RENAME, REVERSE, Course
+from ..facts import Service
+from ..nodes import Node
 from .route import connections, is_newer, local_ends_of
 
 _MOST_SHOWN = 5

@@ -17,7 +17,7 @@ from ...addresses import joined, spelled
 from ...route import current_route
 from ...stores.clients.messages import named_like_nodes
 from ...stores.clients.poolers import is_loopback
-from ..facts import Node
+from ..nodes import Node
 
 Facts = Mapping[str, Any]
 _UNKNOWN_END = "0.0.0.0:0"

@@ -23,7 +23,10 @@ from ...stores.clients.messages import named_like_nodes
 from ...stores.clients.pgbouncer import Console
 from ...stores.clients.poolers import PGBOUNCER, PoolerHost, is_held_by, is_loopback, without_spare_poolers
 from ...stores.clients.sessions import behind, listed
-from ..facts import MIGRATE, Node, Record, asks_for_fence
+from ..course import MIGRATE
+from ..nodes import Node
+from ..on_record import OnRecord
+from ..store_look import asks_for_fence
 from .pods import sockets_of_pods, with_sockets
 
 _PROGRAMS = (PGBOUNCER, "haproxy")
@@ -66,7 +69,7 @@ def follow_nodes_to_store(store: Mapping, nodes: Sequence[Node], probes: Sequenc
     told = {(one["address"], one["port"]) for one in store["sessions"]}
     hidden = [node for node in nodes if node.running and node.config and not local_ends_of(node) & told]
     probes = [probe for probe in probes if probe.get("pooler")]
-    record = Record(store.get("record") or {})
+    record = OnRecord(store.get("record") or {})
     pooler = (
         without_spare_poolers(record.get("pooler")) if record.unfinished and not all(map(connections, nodes)) else None
     )

@@ -23,8 +23,11 @@ from ...stores.clients.poolers import GROUP, PGBOUNCER, PoolerHost, is_loopback
 from ...stores.clients.sessions import HOSTS, behind, with_spare_lists
 from ...stores.postgres.parameters import hosts_of
 from ..checks.reach_checks import NOT_CHECKED
-from ..facts import MIGRATE, MOVES, Course, Node, Service, asks_for_fence
-from ..node_state import abbreviate_names
+from ..course import MIGRATE, MOVES, Course
+from ..facts import Service
+from ..grouping import abbreviate_names
+from ..nodes import Node
+from ..store_look import asks_for_fence
 from .route import Asked, configured_ports, connections, local_ends_of
 
 VARIABLE = "timelock_kvs_poolers"

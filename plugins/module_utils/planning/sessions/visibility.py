@@ -17,7 +17,10 @@ from ...stores.clients.poolers import GROUP, is_loopback, ports_of, without_spar
 from ...stores.clients.sessions import HOSTS, NODES, STORE, strangers
 from ...stores.interface import IDLE_SESSIONS
 from ...stores.session_names import describe_sessions
-from ..facts import MIGRATE, MOVES, Course, Node, Service, asks_for_fence
+from ..course import MIGRATE, MOVES, Course
+from ..facts import Service
+from ..nodes import Node
+from ..store_look import asks_for_fence
 from . import others as other_sessions, spare_poolers
 from .others import is_postgres, note_ignored_sessions
 from .pods import addresses_of_pods, shows_each_pod

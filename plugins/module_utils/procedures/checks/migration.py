@@ -14,8 +14,9 @@ from ...planning.ansible_errors import advice_for, become_silence
 from ...planning.checks import manual_migration
 from ...planning.checks.client_migration import require_done, require_told, said_since
 from ...planning.checks.numbers import behind, contradiction, of_left_namespace
-from ...planning.facts import GO_BACK, REFUSED, never_held_a_bound
+from ...planning.course import GO_BACK, REFUSED
 from ...planning.service_plan import ServicePlan
+from ...planning.store_look import never_held_a_bound
 from ...proofs import age
 from ...refusal import CODES, Refusal
 from ...run.operation import Result

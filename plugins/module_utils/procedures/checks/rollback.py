@@ -9,7 +9,7 @@ from __future__ import annotations
 from ...bound import ACTIVE, parse_number
 from ...planning.checks.numbers import issued, of_left_namespace
 from ...planning.checks.record_checks import refuse_other_procedure
-from ...planning.facts import MIGRATE
+from ...planning.course import MIGRATE
 from ...planning.service_plan import ServicePlan
 from ...refusal import Refusal
 from ...run.operation import Result

@@ -13,7 +13,8 @@ from collections.abc import Sequence
 
 from ...bound import ACTIVE, INVALIDATED
 from ...planning.checks.manual_migration import MISPLACED
-from ...planning.facts import HELD, MIGRATE, NEW_LIST, RENAME
+from ...planning.course import MIGRATE, NEW_LIST, RENAME
+from ...planning.nodes import HELD
 from ...planning.procedures.rollback import AWAY
 from ...planning.service_plan import ServicePlan
 from ...planning.starts import Standing, Starts, decide_starts

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from itertools import zip_longest
 
-from ...planning.facts import WAS_PUT_BACK
+from ...planning.course import WAS_PUT_BACK
 from ...printable import printable
 from ...run.operation import Result, went_wrong
 from ..checks.migration import hook_undone

@@ -9,7 +9,7 @@ from __future__ import annotations
 from ...bound import ACTIVE
 from ...operations.timestamp_info import timestamp_info
 from ...operations.timestamp_restore import timestamp_restore
-from ...planning.facts import MIGRATE, NEW_LIST
+from ...planning.course import MIGRATE, NEW_LIST
 from ...planning.starts import UNKNOWN
 from ...run.operation import Failed, Result, went_wrong
 from ..checks.migration import why_failed

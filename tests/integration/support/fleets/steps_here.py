@@ -17,7 +17,7 @@ from types import SimpleNamespace
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils import operations
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import MIGRATE, NEW_LIST, RENAME, REVERSE
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.course import MIGRATE, NEW_LIST, RENAME, REVERSE
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import coordinator
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handover_step import handover_step
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard, stamp_now

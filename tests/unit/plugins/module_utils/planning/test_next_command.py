@@ -9,7 +9,7 @@ from __future__ import annotations
 import shlex
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import MOVES
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.course import MOVES
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import status_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan

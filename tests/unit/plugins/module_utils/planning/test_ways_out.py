@@ -8,7 +8,7 @@ from __future__ import annotations
 import itertools
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import MOVES
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.course import MOVES
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.ways_out import Choice
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal

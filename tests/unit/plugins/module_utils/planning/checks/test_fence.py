@@ -10,8 +10,8 @@ import copy
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.fence import old_login, shared
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.fleets import (
     IDENTITY,

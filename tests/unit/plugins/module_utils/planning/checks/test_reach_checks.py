@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.client_ssl import FAILS, MAY_FAIL, Finding
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import WHOLE
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.course import WHOLE
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets

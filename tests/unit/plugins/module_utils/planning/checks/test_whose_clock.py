@@ -10,8 +10,8 @@ from bisect import bisect_left
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import punches as punch_look
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import Store
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import key_of

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.node_facts import diff_to_show
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.sessions.pods import sockets_of_pods
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import diff_lines
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.table import diff_lines
 
 ONE = "--- install before\n+++ install after\n-  leader: {}\n+  timelock: {}\n"
 

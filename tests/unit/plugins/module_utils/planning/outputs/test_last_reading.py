@@ -7,13 +7,13 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.node_state import (
     NodeState,
     availability,
     describe_nodes,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status, status_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.steadiness import seconds_to_wait
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.verdict import (

@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.workflow_job import refuse_job
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs import workflow
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.document import FORMAT
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
@@ -93,13 +94,13 @@ def test_a_node_that_was_edited_is_noticed(edit):
     ],
 )
 def test_a_job_is_refused_that_is_not_as_its_workflow_was_made(job, kept, services, words):
-    assert words in workflow.refuse_job(job, kept, list(services)).found
+    assert words in refuse_job(job, kept, list(services)).found
 
 
 def test_a_job_as_it_was_made_passes_and_so_does_a_run_of_no_workflow():
-    assert workflow.refuse_job(JOB, plan(), ["b", "a"]) is None
-    assert workflow.refuse_job(JOB, {"run_id": "the job's own"}, ["a"]) is None
-    assert workflow.refuse_job(None, plan(), ["c"]) is None
+    assert refuse_job(JOB, plan(), ["b", "a"]) is None
+    assert refuse_job(JOB, {"run_id": "the job's own"}, ["a"]) is None
+    assert refuse_job(None, plan(), ["c"]) is None
 
 
 def test_each_job_hands_on_how_the_services_before_it_ended():

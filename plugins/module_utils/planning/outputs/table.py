@@ -1,0 +1,88 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The plan of a fleet as text: its table, its notes, its diffs, and what was rehearsed."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from ...printable import printable
+from ..course import GO_BACK, MIGRATE, REFUSED
+from ..facts import OF_TIMELOCK
+from ..grouping import grouped
+from ..sessions.spare_poolers import UNNAMED
+
+
+def table(plans: dict) -> list:
+    """The plan as lines of text, one a service, then the notes in full."""
+    heads = ("SERVICE", "NAMESPACE", "STORE", "STATE", "BOUND", "TIMELOCK", "PROOFS", "WOULD")
+    rows = [heads]
+    for name, plan in plans.items():
+        seen = [proof for proof in plan["proofs"].values() if proof["process"] and proof["sessions"]]
+        number = plan["bound"] if plan["bound"] is not None else plan["backup"]
+        goes_on = plan["resuming"] and plan["todo"] != REFUSED and "choice" not in plan
+        rows.append(
+            (
+                name,
+                _namespace_words(plan),
+                str((plan["identity"] or {}).get("type", "?")),
+                str(plan["store"] or "?"),
+                "?" if number is None else str(number),
+                _timelock_words(plan),
+                f"{len(seen)}/{len(plan['nodes'])} nodes",
+                plan["todo"] + (" (resume)" if goes_on else ""),
+            )
+        )
+    widths = [max(len(row[column]) for row in rows) for column in range(len(heads))]
+    lines = ["  ".join(cell.ljust(width) for cell, width in zip(row, widths)).rstrip() for row in rows]
+    return [*lines, *note_lines(plans)]
+
+
+def _namespace_words(plan: dict) -> str:
+    name = str(plan["namespace"] or "?")
+    if plan["renamed_from"] and plan["todo"] == GO_BACK:
+        return plan["renamed_from"]
+    return f"{plan['renamed_from']} -> {name}" if plan["renamed_from"] else name
+
+
+def _timelock_words(plan: dict) -> str:
+    """If the namespace's counter was not queried, refusals that depend on it only come later."""
+    if not plan["namespace"] and plan["timelock"] == "free":
+        return "?"
+    asked = plan["fresh_timestamp"] is not None or plan["timelock"] == "unusable"
+    return plan["timelock"] if asked else f"{plan['timelock']}, not asked"
+
+
+def note_lines(services: Mapping) -> list:
+    """The notes on each service, as lines of text. Those that are true of all appear only once."""
+    notes = [(name, note) for name, service in services.items() for note in service["notes"]]
+    of_timelock = dict.fromkeys(note for _name, note in notes if note.startswith(OF_TIMELOCK) or note == UNNAMED)
+    return [f"{name}: note: {note}" for name, note in notes if note not in of_timelock] + list(of_timelock)
+
+
+def alike(diffs: dict) -> list:
+    """(nodes, diff) pairs that group the nodes with equal ``diffs``. Nodes without a diff are left out."""
+    found = grouped((text, node) for node, text in diffs.items() if text)
+    return [(nodes, text) for text, nodes in found.items()]
+
+
+def diff_lines(plans: dict) -> list:
+    """The diffs of all services as lines of text, each headed by the names of its nodes."""
+    changes = [change for plan in plans.values() for change in alike(plan["diffs"])]
+    return [printable(line) for nodes, text in changes for line in (f"{', '.join(nodes)}:", *text.splitlines())]
+
+
+def rehearsal_lines(plans: Mapping[str, Mapping[str, Any]]) -> list[str]:
+    """Whether and when each service that is to be migrated was rehearsed."""
+    last = {name: plan["rehearsed"] for name, plan in plans.items() if plan["todo"] == MIGRATE and not plan["resuming"]}
+    said = [f"{name}: rehearsed at {one['at']}, {_how(one)}." for name, one in last.items() if one]
+    never = [name for name, one in last.items() if not one]
+    return said + ([f"Not rehearsed: {', '.join(never)}. rehearse.yml does that."] if never else [])
+
+
+def _how(rehearsed: Mapping[str, Any]) -> str:
+    outage = rehearsed["outage_seconds"]
+    return "one node at a time" if outage is None else f"with an outage of {outage} s"
