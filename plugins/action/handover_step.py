@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from ..module_utils.procedures.arguments import registered_options, store_host_probes
 from ..module_utils.procedures.handover_step import ARGUMENT_SPEC, handover_step
 from ..module_utils.refusal import Refusal
@@ -18,7 +20,7 @@ preload()
 class ActionModule(OperationAction):
     """See the module's documentation."""
 
-    def perform(self, task_vars: dict) -> dict:
+    def perform(self, task_vars: dict[str, Any]) -> dict[str, Any]:
         _validated, params = self.validate_argument_spec(ARGUMENT_SPEC)
         options = {name: value for name, value in params.items() if value is not None}
         if "known" not in options:
@@ -29,7 +31,7 @@ class ActionModule(OperationAction):
         return handover_step(options, self.caller(task_vars))
 
 
-def _of_the_role(task_vars: dict) -> dict:
+def _of_the_role(task_vars: dict[str, Any]) -> dict[str, Any]:
     """Results hold no template, so they are read as they are: a template would walk through each of them again."""
     settings, hostvars = task_vars["timelock_settings"], task_vars["hostvars"]
     nodes = [task_vars, *map(hostvars.raw_get, settings["nodes"][1:])]

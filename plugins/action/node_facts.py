@@ -19,10 +19,10 @@ from ..plugin_utils.hooks.task_files import OPTIONS, runs_hooks
 preload()
 
 
-class ActionModule(Reconnecting, GathersFacts):
+class ActionModule(Reconnecting, GathersFacts):  # type: ignore[misc]
     """See the module's documentation."""
 
-    def run(self, tmp: str | None = None, task_vars: dict | None = None) -> dict[str, Any]:
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         variables = task_vars or {}
         earlier = variables.get("atlasdb_facts_gathered")
         has_facts = isinstance(earlier, Mapping) and bool(earlier.get("has_facts"))
@@ -31,7 +31,7 @@ class ActionModule(Reconnecting, GathersFacts):
         result = super().run(tmp, task_vars)
         return {**result, "has_facts": not result.get("failed")}
 
-    def _needs_facts(self, variables: Mapping) -> bool:
+    def _needs_facts(self, variables: Mapping[str, Any]) -> bool:
         hooks = OPTIONS if runs_hooks(variables, self._templar) else ()
         try:
             return any(self._templar.template(variables.get(name)) for name in ("atlasdb_config_template", *hooks))

@@ -6,15 +6,17 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from ansible.plugins.action.normal import ActionModule as RunsModule
 
 from ..plugin_utils.actions.node_action import CallsNode, is_workload
 
 
-class ActionModule(CallsNode, RunsModule):
+class ActionModule(CallsNode, RunsModule):  # type: ignore[misc]
     """See the module's documentation."""
 
-    def run(self, tmp: str | None = None, task_vars: dict | None = None) -> dict:
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         if is_workload(self._task.args):
             return self.result_of("node_info", self._task.args, task_vars or {})
         return super().run(tmp, task_vars)

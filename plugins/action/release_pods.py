@@ -14,10 +14,10 @@ from ..module_utils.operations.on_kubernetes import RELEASE_PODS, on_kubernetes
 from ..plugin_utils.actions.node_action import run_on_controller
 
 
-class ActionModule(ActionBase):
+class ActionModule(ActionBase):  # type: ignore[misc]
     """See the module's documentation."""
 
     _supports_check_mode = True
 
-    def run(self, tmp: str | None = None, task_vars: dict | None = None) -> dict[str, Any]:
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         return on_kubernetes(RELEASE_PODS, self._task.args, self._task.check_mode, run_on_controller)

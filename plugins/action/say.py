@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
@@ -14,13 +16,13 @@ from ..modules.say import ARGUMENT_SPEC
 from ..plugin_utils.output.last_screen import prints_like_the_default_callback
 
 
-class ActionModule(ActionBase):
+class ActionModule(ActionBase):  # type: ignore[misc]
     """See the module's documentation."""
 
     _requires_connection = False
     _supports_async = False
 
-    def run(self, tmp: str | None = None, task_vars: dict | None = None) -> dict:
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result = super().run(tmp, task_vars)
         _validated, params = self.validate_argument_spec(ARGUMENT_SPEC)
         result.update(changed=False, msg=params["lines"])

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import mmap
 from collections.abc import Mapping
+from typing import Any
 
 from ansible.playbook.task import Task
 from ansible.plugins.action import ActionBase
@@ -39,20 +40,20 @@ _NOTED_IN = "timelock_failed_"
 """The prefix of the variable in which the role notes that a service has failed."""
 
 
-class ActionModule(ActionBase):
+class ActionModule(ActionBase):  # type: ignore[misc]
     """See the module's documentation."""
 
     _supports_check_mode = False
     _supports_async = False
 
-    def run(self, tmp: str | None = None, task_vars: dict | None = None) -> dict:
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result = super().run(tmp, task_vars)
         _validated, params = self.validate_argument_spec(ARGUMENT_SPEC)
         if _FAILED[:].count(1) > params["max_failed"]:
             return {**result, "changed": False, "voice": {}}
         return {**result, **self._go(params["plan"], (task_vars or {})["hostvars"])}
 
-    def _go(self, plan: dict, facts: Mapping) -> dict:
+    def _go(self, plan: dict[str, Any], facts: Mapping[str, Any]) -> dict[str, Any]:
         """Run the service's play, and return its result.
 
         An exception is reported as a failure of this service alone. Otherwise it would end the run without a verdict.
@@ -68,7 +69,7 @@ class ActionModule(ActionBase):
             _FAILED[plan["number"]] = 1
         return {"changed": changed, "voice": voice}
 
-    def _play(self, plan: dict, procedure: str | None) -> bool:
+    def _play(self, plan: dict[str, Any], procedure: str | None) -> bool:
         """Run the play, and return whether anything changed. ``procedure`` is None if the plan moves nothing."""
         if not procedure:
             return False

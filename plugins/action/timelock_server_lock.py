@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from ..module_utils.operations.timelock_server_lock import ARGUMENT_SPEC
 from ..module_utils.run.holder import holder_gone, holder_of_worker
 from ..plugin_utils.actions.node_action import NodeAction
@@ -16,7 +18,7 @@ class ActionModule(NodeAction):
 
     argument_spec = ARGUMENT_SPEC
 
-    def act(self, params: dict, task_vars: dict) -> dict:
+    def act(self, params: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
         """Add the lock's holder to the arguments. Take the lock over from a dead run of this machine and user."""
         arguments = {**params, "holder": params["holder"] or holder_of_worker(params["run_id"])}
         result = self.on_node("timelock_server_lock", arguments, task_vars)

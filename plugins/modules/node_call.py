@@ -60,7 +60,7 @@ import zipimport
 from ansible.module_utils.basic import AnsibleModule, _load_params
 
 NODE_MODULES = ("node_info", "node_stage", "node_offline", "node_online")
-ARGUMENT_SPEC: dict[str, dict] = {
+ARGUMENT_SPEC: dict[str, dict[str, object]] = {
     "module": {"type": "str", "required": True, "choices": NODE_MODULES},
     "call_id": {"type": "str"},
 }

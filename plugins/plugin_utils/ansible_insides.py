@@ -35,6 +35,9 @@ from ansible.playbook.task import Task
 from ansible.utils import vars as unique_ids
 from ansible.vars.manager import VariableManager
 
+_Key = tuple[int, str]
+"""A worker's process, and the id that a play, role or task has in it."""
+
 STATE_CHANGES = {
     "variables": ("set_host_facts", "set_nonpersistent_facts", "set_host_variable", "clear_facts"),
     "inventory": ("add_dynamic_host", "add_dynamic_group"),
@@ -51,7 +54,7 @@ def running_task() -> Task | None:
 
 def id_of(task: Task) -> str:
     """What callbacks know a task by. Its copies have the same."""
-    return task._uuid
+    return str(task._uuid)
 
 
 def role_of(task: Task) -> Role:
@@ -60,7 +63,7 @@ def role_of(task: Task) -> Role:
 
 
 def folder_of(role: Role) -> str:
-    return role._role_path
+    return str(role._role_path)
 
 
 def block_of(task: Task) -> Block:
@@ -85,20 +88,21 @@ def inventory_of(manager: VariableManager) -> InventoryManager:
 
 def sources_of(inventory: InventoryManager) -> list[str]:
     """The inventory's sources as they were given."""
-    return inventory._sources
+    return list(inventory._sources)
 
 
 def files_of(inventory: InventoryManager) -> list[str]:
     """The sources that were read: of a folder, each file."""
-    return inventory._inventory.processed_sources
+    return list(inventory._inventory.processed_sources)
 
 
-def variables_of(task: Task, host: str, like: Mapping | None) -> dict[str, Any]:
+def variables_of(task: Task, host: str, like: Mapping[str, Any] | None) -> dict[str, Any]:
     """A host's variables for ``task``. ``like`` are another host's, which saves listing the play's hosts anew."""
     play = task.get_play()
     manager = play.get_variable_manager()
     playing = {"_hosts": like["ansible_play_batch"], "_hosts_all": like["ansible_play_hosts_all"]} if like else {}
-    return manager.get_vars(play, inventory_of(manager).get_host(host), task, **playing)
+    variables: dict[str, Any] = manager.get_vars(play, inventory_of(manager).get_host(host), task, **playing)
+    return variables
 
 
 def state_of(queue: TaskQueueManager) -> dict[str, Any]:
@@ -116,7 +120,7 @@ def queue_manager_of_run() -> TaskQueueManager:
     return strategy._tqm
 
 
-def fork_only_with(lock: AbstractContextManager) -> None:
+def fork_only_with(lock: AbstractContextManager[object]) -> None:
     """From now on, Ansible holds ``lock`` while it starts a worker. It takes it before the lock of its Display."""
     start = WorkerProcess.start
 
@@ -127,10 +131,10 @@ def fork_only_with(lock: AbstractContextManager) -> None:
     WorkerProcess.start = start_with_lock
 
 
-class PlayInWorker(TaskQueueManager):
+class PlayInWorker(TaskQueueManager):  # type: ignore[misc]
     """Runs a play in a worker of the play ``around``. It loads no callback, and calls ``on_event`` in their place."""
 
-    def __init__(self, around: Play, told: dict, on_event: Callable[..., None]):
+    def __init__(self, around: Play, told: dict[str, Any], on_event: Callable[..., None]):
         # Each worker would go on counting where the run was, and callbacks tell tasks apart by these ids.
         unique_ids.random_int = secrets.token_hex(4)
         # From 2.21 on, add_host and group_by ask a server in the process that started it. This play needs its own.
@@ -157,12 +161,12 @@ class Packer(pickle.Pickler):
     it inherits in place of its parents. Play, roles and tasks are described once, and named from then on.
     """
 
-    def __init__(self, play: Play, play_variables: dict):
+    def __init__(self, play: Play, play_variables: dict[str, Any]):
         self._packed = io.BytesIO()
         super().__init__(self._packed)
         self._play, self._play_variables = play, play_variables
-        self._described: set[tuple] = set()
-        self._describing: set[tuple] = set()
+        self._described: set[_Key] = set()
+        self._describing: set[_Key] = set()
 
     def pack(self, value: object) -> bytes:
         self._packed.seek(0)
@@ -193,7 +197,7 @@ class Packer(pickle.Pickler):
 _NO_KEYWORDS = ("_uuid", "_origin", "implicit", "_role", "_role_name", "_role_collection", "_role_path")
 """What a callback may read of a task or a role, besides its keywords."""
 
-UNPACKED: dict[tuple, Any] = {}
+UNPACKED: dict[_Key, Any] = {}
 """In the run's process: the plays, roles and tasks that were described, by their worker and their id."""
 
 
@@ -201,7 +205,7 @@ def _host(name: str) -> Host:
     return queue_manager_of_run().get_inventory().get_host(name) or Host(name)
 
 
-def _named(key: tuple, keywords: dict | None) -> Any:
+def _named(key: _Key, keywords: dict[str, Any] | None) -> Any:
     """``keywords`` are those of a task that has run, with their templates resolved."""
     if keywords is None:
         return UNPACKED[key]
@@ -210,20 +214,22 @@ def _named(key: tuple, keywords: dict | None) -> Any:
     return task
 
 
-def _play(key: tuple, told: dict) -> Play:
+def _play(key: _Key, told: dict[str, Any]) -> Play:
     queue = queue_manager_of_run()
     play = UNPACKED[key] = Play.load(told, variable_manager=queue.get_variable_manager(), loader=queue.get_loader())
     play._uuid = key[1]
     return play
 
 
-def _role(key: tuple, own: dict) -> Role:
+def _role(key: _Key, own: dict[str, Any]) -> Role:
     role = UNPACKED[key] = Role()
     vars(role).update(own)
     return role
 
 
-def _task(key: tuple, kind: type[Task], own: dict, keywords: dict, variables: dict, play: Play) -> Task:
+def _task(
+    key: _Key, kind: type[Task], own: dict[str, Any], keywords: dict[str, Any], variables: dict[str, Any], play: Play
+) -> Task:
     block = Block(play=play)
     block.vars = variables
     task = kind(block=block)

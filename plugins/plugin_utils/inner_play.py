@@ -50,11 +50,11 @@ class _Call(NamedTuple):
 
     of: str
     method: str
-    args: tuple
-    kwargs: dict
+    args: tuple[Any, ...]
+    kwargs: dict[str, Any]
 
 
-def run_play(around: Play, told: dict, marks: dict, on_task: Callable[[Task], None]) -> bool:
+def run_play(around: Play, told: dict[str, Any], marks: dict[str, Any], on_task: Callable[[Task], None]) -> bool:
     """Run the play ``told`` in this worker of the play ``around``. Returns whether anything changed.
 
     Callbacks get its tasks among those of ``around``. The play of such a task has the variables ``marks``.

@@ -14,11 +14,12 @@ import tempfile
 import time
 from pathlib import Path
 from statistics import median
-from typing import NamedTuple
+from typing import Any, NamedTuple, TypedDict
 
 from bench.rounds import slow_down
 from bench.table import Budget, budgets, machine, tell
 from lab.lab import Lab
+from lab.service import Service
 from support.fleets.fleet import Fleet, fleet, new_lab
 
 AS_A_USER = {"PYTHONPATH": ""}
@@ -73,11 +74,19 @@ back.
 """
 
 
+class End(TypedDict):
+    """What is read here of a service's `end` in a report."""
+
+    outcome: str
+    outage_seconds: float
+    expected_seconds: float
+
+
 class Measured(NamedTuple):
     """The seconds of a whole run, and the `end` of each service in its report."""
 
     whole: float
-    ends: list[dict]
+    ends: list[End]
 
     @property
     def usual(self) -> float:
@@ -143,7 +152,7 @@ def night(lab: Lab, folder: Path, at_once: int) -> str:
         killed.kill()
         run = services.play("migrate.yml", **AS_A_USER)
         seconds = time.monotonic() - began
-        ends = [service["end"]["outcome"] for service in services.report()[0]["services"].values()]
+        ends: list[End] = [service["end"]["outcome"] for service in services.report()[0]["services"].values()]
         assert sorted(ends) == ["failed", "failed", "left out", *["migrated"] * (NIGHT - 3)], "\n".join(run.said())
         Fleet(lab, folder / "mistaken", mistaken).assert_as_before()
         Fleet(lab, folder / "moved", [one for one in services.services if one not in mistaken]).assert_on_timelock()
@@ -152,7 +161,7 @@ def night(lab: Lab, folder: Path, at_once: int) -> str:
         return f"| {at_once} | {seconds:.0f} | {_outage(services):.1f} | {checked:,} |"
 
 
-def _make_mistakes(services: Fleet, folder: Path, at_once: int) -> list:
+def _make_mistakes(services: Fleet, folder: Path, at_once: int) -> list[Service]:
     """Write the night's inventory. Returns the services with a mistake."""
     failing = folder / "failing.yml"
     failing.write_text("- ansible.builtin.fail: {msg: the load balancer does not answer}\n")
@@ -162,7 +171,7 @@ def _make_mistakes(services: Fleet, folder: Path, at_once: int) -> list:
         services.services[35]: {"timelock_window_limit": "0.01"},
     }
 
-    def change(everything: dict) -> None:
+    def change(everything: dict[str, Any]) -> None:
         everything["vars"].update(
             NODES_PYTHON, timelock_side_by_side=at_once, timelock_skip_refused=True, timelock_max_failed_services=2
         )
@@ -175,7 +184,7 @@ def _make_mistakes(services: Fleet, folder: Path, at_once: int) -> list:
 
 
 def _outage(services: Fleet) -> float:
-    ends = [service["end"] for service in services.report()[0]["services"].values()]
+    ends: list[End] = [service["end"] for service in services.report()[0]["services"].values()]
     return median(end["outage_seconds"] for end in ends if end["outcome"] == "migrated" and end["outage_seconds"])
 
 

@@ -59,7 +59,7 @@ def program(name: str) -> str | None:
 class PgBouncer:
     """One that runs, for all databases of a server."""
 
-    def __init__(self, port: int, folder: Path, process: subprocess.Popen):
+    def __init__(self, port: int, folder: Path, process: subprocess.Popen[bytes]):
         self.port = port
         self._folder = folder
         self._process = process
@@ -102,7 +102,7 @@ def _folder() -> Iterator[Path]:
 
 
 @contextlib.contextmanager
-def running(command: list[str], port: int, folder: Path, **environment: str) -> Iterator[subprocess.Popen]:
+def running(command: list[str], port: int, folder: Path, **environment: str) -> Iterator[subprocess.Popen[bytes]]:
     """A server that listens on `port`, ended after the block. Raises RuntimeError with its log if it does not."""
     user = pwd.getpwnam("nobody").pw_uid if os.geteuid() == 0 else None
     with open(folder / "log", "wb") as log:

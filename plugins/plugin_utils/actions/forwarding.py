@@ -40,7 +40,8 @@ class Listeners:
             if place not in self._listeners:
                 listener = self._listeners[place] = socket.create_server((_LOCAL, 0))
                 threading.Thread(target=_serve, args=(listener, carry), daemon=True).start()
-            return self._listeners[place].getsockname()[:2]
+            address, port = self._listeners[place].getsockname()
+            return address, port
 
     def close(self) -> None:
         for listener in self._listeners.values():

@@ -79,7 +79,7 @@ class KubectlProxy:
                 body = answer.read()
                 if answer.status != http.client.OK:
                     raise _refused(f"list {resource} in {namespace}", answer.status, body)
-                return json.loads(body)["items"]
+                return list(json.loads(body)["items"])
             except (OSError, http.client.HTTPException, ValueError, KeyError) as error:
                 raise _no_answer(error) from None
 
@@ -165,7 +165,7 @@ class Forward:
                     if not (data := end.recv(_MOST_BYTES)):
                         return
                     self._wire.send_binary(bytes([_DATA]) + data)
-                if self._wire.fileno() in readable:
+                if self._wire.fileno() in readable:  # type: ignore[no-untyped-call]
                     silences = 0
                     if not self._deliver(end):
                         return

@@ -39,10 +39,10 @@ _NO_PROMPT = "waiting for privilege escalation"
 _UNTOLD = "censored due to no log"
 
 
-class Reconnecting(ActionBase):
+class Reconnecting(ActionBase):  # type: ignore[misc]
     """Base of the actions that call a host."""
 
-    def run(self, tmp: str | None = None, task_vars: dict | None = None) -> dict[str, Any]:
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         connection, variables = self._connection, task_vars or {}
         # Reading the variables of localhost takes time, and matters only with a password.
         has_any = _has_password(connection) or _has_become_password(connection)
@@ -61,12 +61,14 @@ class Reconnecting(ActionBase):
         for name in ("exec_command", "put_file"):
             call = partial(getattr(type(connection), name), connection)
             setattr(connection, name, partial(_repeat, call, connection, host, retries, has_plan))
-        return super().run(tmp, task_vars)
+        result: dict[str, Any] = super().run(tmp, task_vars)
+        return result
 
 
 def _repeat(
-    call: Callable, connection: ConnectionBase, host: str, retries: int, has_plan: bool, *arguments: Any, **named: Any
-) -> Any:
+    call: Callable[..., Any], connection: ConnectionBase, host: str, retries: int, has_plan: bool,
+    *arguments: Any, **named: Any,
+) -> Any:  # fmt: skip
     """ssh may report a wrong password like a lost connection. Once the run ``has_plan``, the passwords have worked."""
     # The folder belongs to one run, and all its workers share it.
     note = Path(constants.DEFAULT_LOCAL_TMP, f"refused-{hashlib.sha256(host.encode()).hexdigest()}")
@@ -101,7 +103,7 @@ def _has_become_password(connection: ConnectionBase) -> bool:
     return bool(become and become.has_option("become_pass") and become.get_option("become_pass"))
 
 
-def _user_has_set_retries(connection: ConnectionBase, variables: Mapping) -> bool:
+def _user_has_set_retries(connection: ConnectionBase, variables: Mapping[str, Any]) -> bool:
     """The origin of an option leaves out variables in the first releases of ansible-core 2.19."""
     return (
         "ansible_ssh_retries" in variables or connection.get_option_and_origin("reconnection_retries")[1] != "default"

@@ -58,7 +58,7 @@ class SshRoute(Route):
         self._logging_in = threading.Lock()
         self._refused: tuple[float, AnsibleError | None] = (0.0, None)
         self._listeners = Listeners()
-        self._carriers: list[subprocess.Popen] = []
+        self._carriers: list[subprocess.Popen[bytes]] = []
         self._forwards = True
 
     def __enter__(self) -> SshRoute:
@@ -154,7 +154,7 @@ class SshRoute(Route):
         ssh = self._connection.get_option("ssh_executable")
         return [ssh, "-F", "none", "-S", self._login, "-o", "ControlMaster=no", "-o", "ProxyCommand=false", *arguments]
 
-    def _ssh(self, *arguments: str) -> subprocess.CompletedProcess:
+    def _ssh(self, *arguments: str) -> subprocess.CompletedProcess[str]:
         """Run ssh. A timeout gives the exit status _NOT_THERE."""
         command = self._command(*arguments)
         try:
@@ -165,7 +165,7 @@ class SshRoute(Route):
         except subprocess.TimeoutExpired:
             return subprocess.CompletedProcess(command, _NOT_THERE, "", "")
 
-    def _run(self, *command: str) -> subprocess.CompletedProcess:
+    def _run(self, *command: str) -> subprocess.CompletedProcess[str]:
         """Run a command on the host, through ``_ssh``."""
         return self._ssh("there", shlex.join(command))
 

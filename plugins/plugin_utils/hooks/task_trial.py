@@ -11,7 +11,7 @@ no fault. Lookups count as late, since they may have effects, or read what an ea
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from enum import IntEnum
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -57,7 +57,7 @@ class Runs(IntEnum):
 class Turn(NamedTuple):
     """One item of a task's loop, or the whole of a task without a loop."""
 
-    variables: Mapping
+    variables: Mapping[str, Any]
     runs: Runs
 
 
@@ -67,7 +67,7 @@ class Trial:
     ``faults`` has a sentence for each task that will fail, and ``doubts`` for each that may.
     """
 
-    def __init__(self, templar: Templar, around: Task, variables: Mapping):
+    def __init__(self, templar: Templar, around: Task, variables: Mapping[str, Any]):
         """``around`` is the task that looks at the node. The tasks inherit its conditions, which hold."""
         self.faults: list[str] = []
         self.doubts: list[str] = []
@@ -79,7 +79,7 @@ class Trial:
         self._any_name_is_late = False
         self._limit = Runs.SURELY
 
-    def make_late(self, names: Mapping | tuple[str, ...] | None) -> None:
+    def make_late(self, names: Iterable[str] | None) -> None:
         """With None, any name may get a value from here on."""
         self._late.update(names or ())
         if names is None:
@@ -199,7 +199,7 @@ def _expressions(text: str) -> list[str]:
     return [trust_as_template(one) for one in found if one != text]
 
 
-def _may_be_left_out(task: Task, variables: Mapping) -> bool:
+def _may_be_left_out(task: Task, variables: Mapping[str, Any]) -> bool:
     """Whether a tag of the task is one that the run skips."""
     return any(tag in ("never", *variables.get("ansible_skip_tags", ())) for tag in task.tags)
 

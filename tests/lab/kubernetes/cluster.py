@@ -25,6 +25,7 @@ from lab.hosts import image, network
 from lab.hosts.host import kill_group
 from lab.kubernetes import programs
 from lab.kubernetes.machine import ADDRESS, API_PORT
+from lab.kubernetes.shape import Manifest
 from lab.lab import NoLab
 from lab.layout import write_whole
 from lab.processes import Process
@@ -142,10 +143,11 @@ class Cluster:
             raise RuntimeError(f"{' '.join(map(str, command))}: {done.stderr.strip()}")
         return done.stdout
 
-    def get(self, *arguments: str) -> dict:
-        return json.loads(self.run("kubectl", "get", "--output=json", *arguments))
+    def get(self, *arguments: str) -> Manifest:
+        found: Manifest = json.loads(self.run("kubectl", "get", "--output=json", *arguments))
+        return found
 
-    def apply(self, *objects: dict) -> None:
+    def apply(self, *objects: Manifest) -> None:
         self.run("kubectl", "apply", "--filename=-", given=json.dumps(as_list(*objects)))
 
     def make_namespace(self, name: str) -> None:
@@ -204,7 +206,7 @@ def cluster_for_a_while(folder: Path) -> Iterator[Cluster]:
             yield cluster
 
 
-def as_list(*objects: dict) -> dict:
+def as_list(*objects: Manifest) -> Manifest:
     return {"apiVersion": "v1", "kind": "List", "items": objects}
 
 

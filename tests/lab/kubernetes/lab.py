@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from pathlib import Path
+from typing import Any
 
 import yaml
 
@@ -23,7 +24,7 @@ def beside(cluster: Cluster, folder: Path) -> Lab:
         return Lab.up(folder, [], address=ADDRESS)
 
 
-def add_to(everything: dict, workloads: Iterable[Workload]) -> None:
+def add_to(everything: dict[str, Any], workloads: Iterable[Workload]) -> None:
     """To the group `all` of a lab's inventory: one host for each workload."""
     hosts = everything["children"]["atlasdb_services"].setdefault("hosts", {})
     hosts |= {workload.name: workload.variables() for workload in workloads}

@@ -82,7 +82,7 @@ class Machine:
 
     def __init__(self, folder: Path):
         self._folder = folder
-        self._daemons: dict[str, subprocess.Popen] = {}
+        self._daemons: dict[str, subprocess.Popen[bytes]] = {}
 
     def run(self) -> None:
         """Raises SystemExit with the name of the first daemon that ends."""

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from lab.hosts.image import TESTS
 from lab.kubernetes import programs
-from lab.kubernetes.shape import NATIVE, PLAIN, SECRET, Shape
+from lab.kubernetes.shape import NATIVE, PLAIN, SECRET, Manifest, Shape
 from lab.layout import Layout
 
 CONTAINER = "service"
@@ -38,7 +38,7 @@ class PodTemplate:
     source: str
     security: Path
 
-    def spec(self) -> dict:
+    def spec(self) -> Manifest:
         shape = self.shape
         probe = {"httpGet": {"path": "/health", "port": PORT}, "periodSeconds": 1, "timeoutSeconds": 30}
         service = self._container(
@@ -49,7 +49,7 @@ class PodTemplate:
         if shape.pre_stop_seconds:
             service["lifecycle"] = {"preStop": {"sleep": {"seconds": shape.pre_stop_seconds}}}
         volumes = [self._configuration(), *self._volumes()]
-        spec: dict = {"containers": [service], "volumes": volumes, "dnsPolicy": "Default"}
+        spec: Manifest = {"containers": [service], "volumes": volumes, "dnsPolicy": "Default"}
         if shape.sidecar == PLAIN:
             spec["containers"].insert(0, self._container("metrics"))
         if shape.sidecar == NATIVE:
@@ -67,7 +67,7 @@ class PodTemplate:
             spec["securityContext"] = dict(_NOT_ROOT)
         return spec
 
-    def folders(self) -> dict[str, dict]:
+    def folders(self) -> dict[str, Manifest]:
         """The `hostPath` of each folder of this machine that it has, by the name of its volume.
 
         A restricted pod may have no such volume. It has claims of these names.
@@ -75,7 +75,7 @@ class PodTemplate:
         paths = self._places().values()
         return {self._volume(number): {"path": path, "type": "DirectoryOrCreate"} for number, path in enumerate(paths)}
 
-    def _container(self, name: str, **content: object) -> dict:
+    def _container(self, name: str, **content: object) -> Manifest:
         container = {"name": name, "image": programs.IMAGE, "imagePullPolicy": "Never", **content}
         if self.shape.restricted:
             container["securityContext"] = dict(_NO_PRIVILEGES)
@@ -98,23 +98,23 @@ class PodTemplate:
     def _volume(self, number: int) -> str:
         return f"{self.name}-lab-{number}"
 
-    def _volumes(self) -> list[dict]:
+    def _volumes(self) -> list[Manifest]:
         if self.shape.restricted:
             return [{"name": name, "persistentVolumeClaim": {"claimName": name}} for name in self.folders()]
         return [{"name": name, "hostPath": folder} for name, folder in self.folders().items()]
 
-    def _mounts(self) -> list[dict]:
+    def _mounts(self) -> list[Manifest]:
         return [
             {"name": self._volume(number), "mountPath": place, "readOnly": place not in self._written}
             for number, place in enumerate(self._places())
         ]
 
-    def _configuration(self) -> dict:
+    def _configuration(self) -> Manifest:
         if self.shape.source == SECRET:
             return {"name": "config", "secret": {"secretName": self.source}}
         return {"name": "config", "configMap": {"name": self.source}}
 
-    def _configuration_mounts(self) -> list[dict]:
+    def _configuration_mounts(self) -> list[Manifest]:
         if self.shape.sub_path:
             keys = (INSTALL, RUNTIME) if self.shape.runtime_file else (INSTALL,)
             return [{"name": "config", "mountPath": f"{CONF}/{key}", "subPath": key} for key in keys]
@@ -130,7 +130,7 @@ class PodTemplate:
         words = [word for name, value in options.items() for word in (f"--{name}", str(value))]
         return [programs.INIT, "--", sys.executable, "-m", "lab.node", "--substitute", *words]
 
-    def _environment(self) -> list[dict]:
+    def _environment(self) -> list[Manifest]:
         fields = {"POD_NAME": "metadata.name", "POD_IP": "status.podIP"}
         values = {"PYTHONPATH": str(TESTS), "PYTHONPYCACHEPREFIX": self._compiled}
         variables = [{"name": name, "valueFrom": {"fieldRef": {"fieldPath": path}}} for name, path in fields.items()]

@@ -6,8 +6,12 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from typing import Any
 
 from lab.layout import POSTGRES
+
+Manifest = dict[str, Any]
+"""An object of Kubernetes, or a part of one, as JSON."""
 
 DEPLOYMENT, STATEFUL_SET = "Deployment", "StatefulSet"
 CONFIG_MAP, SECRET = "ConfigMap", "Secret"

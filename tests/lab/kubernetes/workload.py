@@ -15,7 +15,7 @@ from lab import templates
 from lab.journal import Requests, read_file
 from lab.kubernetes.cluster import NAMESPACE_LABEL, Cluster, until
 from lab.kubernetes.pod import CONF, INSTALL, PORT, RUNTIME, TRUST_STORE, PodTemplate
-from lab.kubernetes.shape import DEPLOYMENT, LABELS, SECRET, STATEFUL_SET, Restarts, Shape, WritesBack
+from lab.kubernetes.shape import DEPLOYMENT, LABELS, SECRET, STATEFUL_SET, Manifest, Restarts, Shape, WritesBack
 from lab.lab import Lab
 from lab.layout import DEFAULT_VERSION, NO_QUORUM, ServiceSettings
 from lab.processes import Process
@@ -64,7 +64,7 @@ class Workload(Service):
         urls = [f"http://{self.name}-{number}.{self.name}:{PORT}" for number in range(self.shape.replicas)]
         return templates.leader_block(urls, f"http://${{POD_NAME}}.{self.name}:{PORT}", TRUST_STORE)
 
-    def variables(self) -> dict:
+    def variables(self) -> dict[str, object]:
         """The workload's host has these variables in an inventory."""
         return {
             "ansible_connection": "local", "atlasdb_service_name": self.name, "atlasdb_service_manager": "kubernetes",
@@ -74,7 +74,7 @@ class Workload(Service):
             **({"atlasdb_runtime_config_path": f"{CONF}/{RUNTIME}"} if self.shape.runtime_file else {}),
         }  # fmt: skip
 
-    def manifests(self) -> list[dict]:
+    def manifests(self) -> list[Manifest]:
         """As its repository has them: the configuration first, the workload last."""
         shape, writer = self.shape, self.shape.writer
         data = self.files
@@ -101,7 +101,7 @@ class Workload(Service):
                 written["metadata"]["labels"] = {LABELS[writer.tool]: "true"}
         return [*objects, workload]
 
-    def _surroundings(self) -> list[dict]:
+    def _surroundings(self) -> list[Manifest]:
         """What the cluster's administrator has made for it."""
         shape, objects = self.shape, []
         if shape.quota:
@@ -115,7 +115,7 @@ class Workload(Service):
                 objects += self._claimed(name, folder)
         return objects
 
-    def _claimed(self, name: str, folder: dict) -> list[dict]:
+    def _claimed(self, name: str, folder: Manifest) -> list[Manifest]:
         both, size = {"accessModes": ["ReadWriteMany"], "storageClassName": ""}, {"storage": "1Gi"}
         volume = {
             "apiVersion": "v1", "kind": "PersistentVolume",
@@ -125,11 +125,11 @@ class Workload(Service):
         claim = {**both, "volumeName": name, "resources": {"requests": size}}
         return [volume, self.object("v1", "PersistentVolumeClaim", name, spec=claim)]
 
-    def object(self, version: str, kind: str, name: str, **content: object) -> dict:
+    def object(self, version: str, kind: str, name: str, **content: object) -> Manifest:
         """One in its namespace."""
         return {"apiVersion": version, "kind": kind, "metadata": {"name": name, "namespace": self.namespace}, **content}
 
-    def pod(self) -> dict:
+    def pod(self) -> Manifest:
         """The `spec` of one."""
         return self._template.spec()
 
@@ -137,11 +137,11 @@ class Workload(Service):
         """In its namespace. Raises RuntimeError."""
         return self.cluster.run("kubectl", "--namespace", self.namespace, *arguments, given=given)
 
-    def get(self, *arguments: str) -> dict:
-        return json.loads(self.kubectl("get", "--output=json", *arguments))
+    def get(self, *arguments: str) -> Manifest:
+        return self.cluster.get("--namespace", self.namespace, *arguments)
 
-    def pods(self) -> list[dict]:
-        return self.get("pods", f"--selector=app={self.name}")["items"]
+    def pods(self) -> list[Manifest]:
+        return list(self.get("pods", f"--selector=app={self.name}")["items"])
 
     def start(self) -> None:
         """`kubectl apply` of its manifests.
@@ -185,6 +185,6 @@ def digest(text: str) -> str:
     return hashlib.sha256(text.encode()).hexdigest()[:10]
 
 
-def is_ready(pod: dict) -> bool:
+def is_ready(pod: Manifest) -> bool:
     conditions = {one["type"]: one["status"] for one in pod["status"].get("conditions", [])}
     return conditions.get("Ready") == "True" and "deletionTimestamp" not in pod["metadata"]

@@ -14,7 +14,7 @@ import time
 
 from lab.kubernetes.cluster import PATIENCE_SECONDS, as_list
 from lab.kubernetes.pod import CONTAINER
-from lab.kubernetes.shape import Restarts
+from lab.kubernetes.shape import Manifest, Restarts
 from lab.kubernetes.workload import Workload, digest
 
 
@@ -92,7 +92,7 @@ class Writer:
         else:
             self._write("apply", "--server-side", "--force-conflicts", "--filename=-", given=configuration)
 
-    def _write(self, *arguments: str, given: dict) -> None:
+    def _write(self, *arguments: str, given: Manifest) -> None:
         while True:
             try:
                 self._workload.kubectl(*arguments, f"--field-manager={self._how.manager}", given=json.dumps(given))

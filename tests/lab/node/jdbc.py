@@ -9,6 +9,7 @@ Sources: ConnectionConfig, PostgresConnectionConfig (AtlasDB 0.905.0), and what 
 from __future__ import annotations
 
 import re
+from typing import Any
 from urllib.parse import parse_qsl, unquote
 
 from lab.node.failures import ConfigurationRefused
@@ -19,7 +20,7 @@ SERVER = re.compile(r"(\[[^]]*\]|[^:,]+)(?::(\d+))?")
 PORT = "5432"
 
 
-def parameters(block: dict) -> dict[str, str]:
+def parameters(block: dict[str, Any]) -> dict[str, str]:
     """For psycopg. Raises ConfigurationRefused.
 
     `url` stands for `host`, `port` and `dbName`, which are pasted into one where there is none. `hikariProperties`

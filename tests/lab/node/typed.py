@@ -21,7 +21,7 @@ TYPES = {
 
 
 class Loader(yaml.SafeLoader):
-    yaml_implicit_resolvers: dict = {}
+    yaml_implicit_resolvers: dict[str | None, list[tuple[str, re.Pattern[str]]]] = {}
 
 
 for _name, _written in TYPES.items():

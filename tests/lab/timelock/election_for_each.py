@@ -7,11 +7,15 @@ from __future__ import annotations
 import asyncio
 import os
 from collections.abc import Awaitable
+from typing import Any
 
 from lab.timelock.election import LONGEST_NAME, Election
 from lab.timelock.errors import NotLeading
 from lab.timelock.peers import Peer
 from lab.timelock.store import Store
+
+Message = dict[str, Any]
+"""What one node says to another, as JSON."""
 
 
 class ElectionForEach:
@@ -25,7 +29,7 @@ class ElectionForEach:
         self._peers = peers
         self._times = leader_timeout, no_quorum_wait
         self._elections: dict[str, Election] = {}
-        self._running: list[asyncio.Future] = []
+        self._running: list[asyncio.Future[None]] = []
         os.makedirs(folder, exist_ok=True)
         for namespace in sorted(os.listdir(folder)):
             self.of(namespace)
@@ -52,7 +56,7 @@ class ElectionForEach:
         """The bound of every namespace that this node has on disk."""
         return {name: bound for one in self._elections.values() for name, bound in one.bounds.items()}
 
-    def answer(self, message: dict) -> dict:
+    def answer(self, message: Message) -> Message:
         """Answer a message of another node, or of the cluster's starter, who asks for no namespace."""
         namespace = message.get("namespace_of_election")
         return {"leading": False} if namespace is None else self.of(namespace).answer(message)
@@ -69,5 +73,6 @@ class _PeerInOne:
         self._peer = peer
         self._namespace = namespace
 
-    def call(self, message: dict, timeout: float) -> Awaitable[dict]:
-        return self._peer.call(dict(message, namespace_of_election=self._namespace), timeout)
+    def call(self, message: Message, timeout: float) -> Awaitable[Message]:
+        answer: Awaitable[Message] = self._peer.call(dict(message, namespace_of_election=self._namespace), timeout)
+        return answer
