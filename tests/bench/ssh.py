@@ -36,12 +36,12 @@ IN_A_RUN_OF_ITS_OWN = "mount -t tmpfs run /run && mkdir -m 755 /run/sshd && exec
 
 def why_not() -> str | None:
     """Why there can be no sshd here, or None."""
+    if os.geteuid() != 0:
+        return "not permitted: an sshd, which needs root"
     if not SSHD.exists() or not all(map(shutil.which, ("ssh", "ssh-keygen", "unshare"))):
         return "OpenSSH's server is not installed"
-    if os.geteuid() != 0:
-        return "an sshd needs root"
     unshared = subprocess.run(["unshare", "--mount", "true"], capture_output=True, check=False)
-    return None if unshared.returncode == 0 else "a mount namespace, which its sshd needs, cannot be had"
+    return None if unshared.returncode == 0 else "not permitted: a mount namespace, which its sshd needs"
 
 
 @contextlib.contextmanager

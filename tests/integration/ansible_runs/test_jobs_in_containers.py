@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import json
-import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -20,6 +19,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.run.holder import
 
 from lab import playbooks
 from support.fleets.fleet import Fleet, Run, fleet, lab, wait_for
+from support.machine import programs_here
 from support.machine.awx_here import extra_variables
 
 __all__ = ["lab"]
@@ -55,8 +55,9 @@ def holders(services: Fleet) -> list[dict]:
 
 
 def test_a_slice_is_refused_and_a_new_job_takes_up_the_locks_and_the_report_of_a_cancelled_one(lab, tmp_path):
-    if not shutil.which("unshare") or subprocess.run([*CONTAINER, "job", "true"], check=False).returncode:
-        pytest.skip("this user cannot make namespaces")
+    programs_here.require("unshare")
+    if subprocess.run([*CONTAINER, "job", "true"], check=False).returncode:
+        pytest.skip("not permitted: to make namespaces")
     with fleet(lab, tmp_path, 2, 1, rate=3) as services:
         names = pair, single = [service.name for service in services.services]
         file = str(tmp_path / "plan.json")

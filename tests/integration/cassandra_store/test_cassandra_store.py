@@ -838,7 +838,7 @@ def test_the_rights_as_listed_are_enough_to_migrate_and_to_go_back(service, open
 @pytest.mark.parametrize("number", range(len(documented_rights.CASSANDRA) + 1))
 def test_without_any_one_of_the_listed_rights_the_plan_sees_it(service, opened, number):
     if number == len(documented_rights.CASSANDRA) and service.release < (4, 0):
-        pytest.skip("Cassandra has a table of its clients since 4.0.")
+        pytest.skip("does not apply: Cassandra has a table of its clients since 4.0")
     assert opened(_listed(service, without=number)).missing_rights()
 
 
@@ -848,7 +848,7 @@ def test_without_any_one_of_the_listed_rights_the_plan_sees_it(service, opened, 
 )
 def test_rights_that_are_held_on_more_than_the_table_count(service, opened, resource):
     if "ALL TABLES" in resource and service.release < (4, 1):
-        pytest.skip("Cassandra knows this resource since 4.1.")
+        pytest.skip("does not apply: Cassandra knows this resource since 4.1")
     service.cql("DROP ROLE IF EXISTS wide")
     service.cql("CREATE ROLE wide WITH LOGIN = true AND PASSWORD = 'secret'")
     for right in ("SELECT", "MODIFY"):
@@ -988,7 +988,7 @@ def test_thrift_and_cql_are_shown_to_be_one_cluster_or_the_plan_says_that_they_w
 
 @pytest.mark.long("cassandra")
 def test_thrift_of_another_cluster_of_the_same_name_is_refused(service, opened, tmp_path, monkeypatch):
-    port = service.cluster.thrift_port or pytest.skip("This version has no Thrift.")
+    port = service.cluster.thrift_port or pytest.skip("does not apply: this version has no Thrift")
     (tmp_path / service.cluster.folder.name).mkdir()
     other = Cassandra(tmp_path / service.cluster.folder.name, {})
     other.create(service.cluster.version)

@@ -197,7 +197,7 @@ def test_a_lasting_fault_of_one_node_costs_that_node_and_the_printed_command_sta
     lab, tmp_path, draw, record_property
 ):
     if draw.fault in OF_THE_DISK and not mounts.MAY_MOUNT:
-        pytest.skip("this user may not mount")
+        pytest.skip("not permitted: a mount")
     record_property("outcome", "the run has not come to its end, or has said what is not true")
     with service_for(lab, tmp_path, draw) as services:
         node = services.nodes[draw.node]

@@ -32,7 +32,7 @@ def named_as_down(services: Fleet, run: Run) -> list[str]:
     return sorted(line.rpartition(": ")[2].rstrip(".").split(", "))
 
 
-@pytest.mark.skipif(not mounts.MAY_MOUNT, reason="needs a mount")
+@pytest.mark.skipif(not mounts.MAY_MOUNT, reason="not permitted: a mount")
 def test_a_cancelled_job_with_a_full_disk_and_then_a_closed_terminal_each_say_what_is_down(lab, tmp_path):
     with fleet(lab, tmp_path, 3, rate=2) as services:
         (_first, *others), gate = services.nodes, Gate(tmp_path, services.nodes)

@@ -224,7 +224,7 @@ def test_a_service_migrates_though_others_of_its_wave_fail(story, name):
     assert story.stores[name] == INVALIDATED
 
 
-@pytest.mark.skipif(not MAY_MOUNT, reason="a small disk, which then is full, can be mounted with CAP_SYS_ADMIN only")
+@pytest.mark.skipif(not MAY_MOUNT, reason="not permitted: to mount a small disk, which then is full")
 def test_a_service_whose_disk_is_full_serves_all_the_time(story):
     assert any("No space left on device" in line for line in story.first.verdict), story.first.tail
 

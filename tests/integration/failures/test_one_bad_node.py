@@ -24,7 +24,7 @@ __all__ = ["lab"]
 
 QUICK = {"timelock_quiet_seconds": 1}
 long = pytest.mark.long("faults")
-mounts = pytest.mark.skipif(not MAY_MOUNT, reason="a disk of its own can be mounted with CAP_SYS_ADMIN only")
+mounts = pytest.mark.skipif(not MAY_MOUNT, reason="not permitted: to mount a disk of its own")
 
 
 def write(services: Fleet, node: Node, own: dict, **variables: object) -> None:

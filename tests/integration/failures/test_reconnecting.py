@@ -156,7 +156,7 @@ def test_a_password_that_may_be_wrong_is_sent_once_in_a_run_whatever_the_retries
     assert any(all(words in reason for words in said) for reason in run.reasons), run.reasons
 
 
-@pytest.mark.skipif(not mounts.MAY_MOUNT, reason="needs a mount")
+@pytest.mark.skipif(not mounts.MAY_MOUNT, reason="not permitted: a mount")
 def test_a_profile_that_prints_is_no_obstacle_and_a_full_temporary_folder_is_named(tmp_path):
     (tmp_path / "tmp").mkdir()
     (tmp_path / "install.yml").touch()

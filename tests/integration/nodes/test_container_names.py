@@ -42,7 +42,7 @@ def python_on(glibc: str) -> list[str]:
 )
 def test_the_containers_hosts_file_servers_and_order_count(tmp_path, glibc, of_host, of_container, in_both):
     if not image.may():
-        pytest.skip("Namespaces need root, with the right to mount and to make networks.")
+        pytest.skip("not permitted: to mount and to make networks")
     for folder, files in (
         ("host", {**OF_THE_HOST, "nsswitch.conf": f"hosts: {of_host}\n"}),
         ("container/etc", {**OF_THE_CONTAINER, "nsswitch.conf": of_container}),

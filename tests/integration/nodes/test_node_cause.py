@@ -112,7 +112,7 @@ def test_a_start_that_writes_its_log_anew_with_the_lines_of_the_last_one_is_quot
     assert "it has no process: exit status 3: FATAL no trust store. " in result["found"][:240]
 
 
-@pytest.mark.skipif(not mounts.MAY_MOUNT, reason="needs a mount")
+@pytest.mark.skipif(not mounts.MAY_MOUNT, reason="not permitted: a mount")
 def test_a_full_disk_of_the_log_is_the_cause_and_not_what_the_log_had_before(make):
     host = held(make("sls"))
     folder = host.folder / "var/log"
@@ -134,7 +134,7 @@ def test_an_immutable_file_or_folder_is_refused_by_the_plan_with_chattr(make, na
     host = make().up()
     assert problems_of(host) == []
     if subprocess.run(["sh", "-c", 'chattr +i "$0"', host.folder / name], capture_output=True, check=False).returncode:
-        pytest.skip("this host allows no immutable files")
+        pytest.skip("not permitted: immutable files")
     try:
         writable, late = done(host.info())["files"]["install"]["writable"], host.offline()
     finally:

@@ -26,7 +26,7 @@ LABEL, CONTEXT = "security.selinux", b"system_u:object_r:etc_t:s0\0"
 ACL, DEFAULT_ACL = "system.posix_acl_access", "system.posix_acl_default"
 OWNER, USER, GROUP, MASK, OTHER = 1, 2, 4, 16, 32
 
-as_root = pytest.mark.skipif(os.geteuid() != 0, reason="files are given to others by root alone")
+as_root = pytest.mark.skipif(os.geteuid() != 0, reason="not permitted: to give files to others")
 
 
 def _access_list(*entries: tuple[int, int, int]) -> bytes:

@@ -21,7 +21,7 @@ from lab import ports
 from nodes.test_node_modules import done, refused
 from support.node_parts.host import Host, wait_for
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="only root runs what others do")
+pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="not permitted: to run as another user")
 
 USER = pwd.getpwnam("daemon")
 AS_USER = f"setpriv --reuid {USER.pw_uid} --regid {USER.pw_gid} --groups 45678"

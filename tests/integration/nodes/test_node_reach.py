@@ -307,7 +307,7 @@ def test_a_server_that_wants_a_client_certificate_gets_one_in_pem_or_is_a_sure_f
     assert found(made.pem | puppet, url) == []
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="only root runs what others do")
+@pytest.mark.skipif(os.geteuid() != 0, reason="not permitted: to run as another user")
 def test_the_stores_are_read_with_the_rights_of_the_service(made, java, serve):
     url, user = serve(made.server, clients=made.authority), {"uid": 12345, "gid": 12345, "groups": []}
     with tempfile.TemporaryDirectory() as folder:

@@ -176,13 +176,9 @@ def test_with_the_node_down_that_had_the_logins_first_a_login_reads_and_writes_a
     assert len(three.processes()) == 3
 
 
-def test_where_cassandra_cannot_be_had_its_tests_are_skipped_but_fail_in_ci(monkeypatch):
+def test_where_cassandra_cannot_be_had_its_tests_are_skipped_with_the_reason(monkeypatch):
     monkeypatch.setattr(distribution, "why_not", lambda version: "There is no Java.")
-    monkeypatch.delenv("CI", raising=False)
     with pytest.raises(pytest.skip.Exception, match="There is no Java."):
-        cassandra_here.require()
-    monkeypatch.setenv("CI", "true")
-    with pytest.raises(pytest.fail.Exception, match="There is no Java."):
         cassandra_here.require()
 
 

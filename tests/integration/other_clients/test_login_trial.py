@@ -72,7 +72,7 @@ def test_a_server_that_is_down_or_lacks_the_services_tls_tells_nothing_of_the_lo
 
 def test_a_name_that_only_the_services_container_knows_leads_to_the_store(database, tmp_path, ansible):
     if not image.may():
-        pytest.skip("Namespaces need root, with the right to mount and to make networks.")
+        pytest.skip("not permitted: to mount and to make networks")
     (tmp_path / "hosts").write_text("127.0.0.1 store.invalid\n")
     container = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && echo && exec cat']
     login = {"database": database.name, "username": database.name, "password": database.password}

@@ -126,7 +126,7 @@ def test_a_timelock_without_quorum_is_refused_by_the_plan(lab, one):
     assert [reason.split(": ")[1] for reason in run.reasons] == ["timelock-unreachable"], run.tail
 
 
-@pytest.mark.skipif(not MAY_MOUNT, reason="another boot can be mounted with CAP_SYS_ADMIN only")
+@pytest.mark.skipif(not MAY_MOUNT, reason="not permitted: to mount another boot")
 @pytest.mark.refuses("delegate-elsewhere")
 def test_no_service_is_begun_by_way_of_another_machine_and_status_can_look_from_there(one, tmp_path):
     """timelock_delegate is a machine of its own, as its boot says, that has all that the modules need."""

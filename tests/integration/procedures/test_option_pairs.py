@@ -8,7 +8,6 @@ from __future__ import annotations
 import contextlib
 import itertools
 import json
-import os
 import socket
 import subprocess
 import tempfile
@@ -204,7 +203,7 @@ def _require(draw: drawn.Draw) -> None:
     if any(service.store == CASSANDRA for service in draw.services):
         cassandra_here.require()
     if any(play.via for play in draw.plays) and (reason := ssh.why_not()):
-        (pytest.fail if os.environ.get("CI") and os.geteuid() == 0 else pytest.skip)(reason)
+        pytest.skip(reason)
 
 
 @pytest.mark.long("pairs")

@@ -22,6 +22,7 @@ from pathlib import Path
 
 from checkout import BUILD, ROOT
 from checks.outcome import Failed, Log, Skipped
+from checks.passed import in_ci
 
 MODELS = ROOT / "docs/model"
 SMALL_MODELS = {"RENAMES": "rename.pml", "LOSSES": "lost_node.pml"}
@@ -202,7 +203,7 @@ def main() -> int:
 
 def model(log: Log) -> None:
     if lacking := missing():
-        raise Skipped(f"not installed: {', '.join(lacking)}")
+        raise (Failed if in_ci() else Skipped)(f"not installed: {', '.join(lacking)}")
     log.run(sys.executable, "-m", "checks.model")
 
 

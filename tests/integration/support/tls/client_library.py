@@ -8,7 +8,6 @@ from __future__ import annotations
 import base64
 import contextlib
 import json
-import os
 import subprocess
 from pathlib import Path
 from typing import NamedTuple
@@ -38,13 +37,13 @@ class Loaded(NamedTuple):
 def client_library(folder: Path):
     """A function from an sslConfiguration to what is Loaded. With ``host`` and ``port`` it also makes a handshake.
 
-    Without Java or Maven the test is skipped, or fails where CI is set.
+    Without Java or Maven the test is skipped.
     """
     try:
         program = java()
         jars = maven.jars("keystores", PARTS / "keystores.sha256", lambda to: maven.fetch(LIBRARY, to, (LIBRARY,)))
     except maven.NotAvailable as error:
-        (pytest.fail if os.environ.get("CI") else pytest.skip)(str(error))
+        pytest.skip(str(error))
     nothing = folder / "nothing.pem"
     nothing.touch()
     # Java compiles the one source file itself, also where only its runtime is installed.

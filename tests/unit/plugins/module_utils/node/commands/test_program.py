@@ -90,7 +90,7 @@ def test_a_program_inherits_no_descriptor_and_has_its_own_session():
     assert pid == session
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="only root becomes another")
+@pytest.mark.skipif(os.geteuid() != 0, reason="not permitted: to run as another user")
 def test_a_program_of_another_user_has_that_users_groups_home_and_name(tmp_path):
     daemon = pwd.getpwnam("daemon")
     with open(tmp_path / "said", "w+") as said:

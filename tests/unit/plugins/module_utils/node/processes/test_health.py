@@ -122,7 +122,7 @@ def test_an_address_of_ipv6_is_asked_with_its_port_or_the_usual_one(serve, monke
     try:
         server = serve({"/": "/health", "/health": 200}, "::1")
     except OSError:
-        pytest.skip("this host has no IPv6")
+        pytest.skip("not permitted: IPv6")
     assert health(server.url)["ok"]
     own = ("::1", int(server.url.rpartition(":")[2]))
     connect, asked = socket.create_connection, []
