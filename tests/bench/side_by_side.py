@@ -152,7 +152,7 @@ def night(lab: Lab, folder: Path, at_once: int) -> str:
         killed.kill()
         run = services.play("migrate.yml", **AS_A_USER)
         seconds = time.monotonic() - began
-        ends: list[End] = [service["end"]["outcome"] for service in services.report()[0]["services"].values()]
+        ends = [service["end"]["outcome"] for service in services.report()[0]["services"].values()]
         assert sorted(ends) == ["failed", "failed", "left out", *["migrated"] * (NIGHT - 3)], "\n".join(run.said())
         Fleet(lab, folder / "mistaken", mistaken).assert_as_before()
         Fleet(lab, folder / "moved", [one for one in services.services if one not in mistaken]).assert_on_timelock()
