@@ -71,6 +71,12 @@ _KVS = r"""
             settings of the server, the database and the login apply. An empty string means that the path is unknown. A
             second timestamp table in the database is then refused.
         type: str
+      service_settings:
+        description:
+          - Settings of PostgreSQL that the service sets for its own sessions (the driver's C(options)), by name. Of
+            these, C(default_transaction_read_only) and C(idle_session_timeout) count in place of the server's.
+        type: dict
+        version_added: 0.5.0
       table_prefix:
         description: The prefix of the names of AtlasDB's tables (C(ddl.tablePrefix)).
         type: str

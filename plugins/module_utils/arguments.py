@@ -29,6 +29,7 @@ KVS = {
         "keyspace": {"type": "str", "no_log": False},
         "thrift_port": {"type": "int"},
         "search_path": {"type": "str"},
+        "service_settings": {"type": "dict"},
         "table_prefix": {"type": "str", "default": ""},
         "tls": {"type": "bool", "default": False},
         "ca_path": {"type": "path"},

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator
 
+from ..stores.postgres.settings import JUDGED
 from .documents import Mapping
 from .driver_settings import DEFAULT_PORT, PATH, UNKNOWN_PATH, DriverSettings, Setting, driver_settings
 from .known_keys import Objection, Refused, objection
@@ -75,7 +76,8 @@ def postgres_address(
     service_user = overrides.get("user") if isinstance(user, Problem) or is_unresolved(user) else user
     if service_user is not user and path is None and not overrides.get("service_user"):
         path = UNKNOWN_PATH
-    known = {"service_user": service_user, "search_path": path, **tls}
+    own = _own_settings(settings.get("options"))
+    known = {"service_user": service_user, "search_path": path, "service_settings": own or None, **tls}
     said.update({key: value for key, value in known.items() if value is not None})
     objections = (*settings.objections, *_judged(connection, settings, tls["sslmode"], overrides, version))
     called = {
@@ -191,20 +193,28 @@ _WORD = re.compile(r"(?:\\.|[^\s\\])+", re.DOTALL)
 _SELECT = re.compile(r"(?:\s|/\*[^*]*\*/)*(?:(?:select|show|values)\b[^;]*)?(?:;\s*)?\Z", re.IGNORECASE)
 
 
-def options_decide(options: str) -> bool:
-    """Whether the driver's ``options``, a command line for the server, set more than harmless settings."""
+def _settings_in(options: str) -> dict[str, str] | None:
+    """What the driver's ``options``, a command line for the server, set. None if they have anything but settings."""
     words = (re.sub(r"\\(.)", r"\1", word, flags=re.DOTALL) for word in _WORD.findall(options))
+    found = {}
     for word in words:
-        if word == "-c":
-            setting = next(words, "")
-        elif word.startswith(("-c", "--")):
-            setting = word[2:]
-        else:
-            return True
-        name, equals, _value = setting.partition("=")
-        if not equals or name.lower().replace("-", "_") in _DECIDING:
-            return True
-    return False
+        name, equals, value = (next(words, "") if word == "-c" else word[2:]).partition("=")
+        if not equals or not word.startswith(("-c", "--")):
+            return None
+        found[name.lower().replace("-", "_")] = value
+    return found
+
+
+def options_decide(options: str) -> bool:
+    """Whether the driver's ``options`` set more than harmless settings."""
+    found = _settings_in(options)
+    return found is None or not found.keys().isdisjoint(_DECIDING)
+
+
+def _own_settings(options: str | Problem | None) -> dict[str, str]:
+    """Those of the settings that a plan judges which the service sets for itself, whatever the server has."""
+    found = (_settings_in(options) if isinstance(options, str) else None) or {}
+    return {name: found[name] for name in JUDGED if name in found and not is_unresolved(found[name])}
 
 
 def query_decides(query: str) -> bool:

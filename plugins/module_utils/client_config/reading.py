@@ -81,7 +81,9 @@ class ClientConfig:
 
     def shared(self) -> dict:
         """What the nodes of one service must agree on, without secrets and without what belongs to a single node."""
-        other = ("password", "service_login", "service_user", "ca_path", "client_cert", "client_key")
+        other = (
+            "password", "service_login", "service_user", "service_settings", "ca_path", "client_cert", "client_key",
+        )  # fmt: skip
         kvs = {key: value for key, value in self.kvs.items() if key not in other} if self.kvs else None
         if kvs:  # Each node may list its nearest host first.
             kvs["hosts"] = sorted({host.lower() for host in kvs["hosts"]})

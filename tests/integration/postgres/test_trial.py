@@ -149,6 +149,7 @@ def test_the_plan_refuses_if_the_sessions_of_the_service_are_read_only(database,
     database.run_as_superuser(f"ALTER ROLE orders SET default_transaction_read_only = {value}")
     assert [one.code for one in opened(database.kvs).hindrances()] == codes
     assert opened({**database.kvs, "service_user": "postgres"}).hindrances() == []
+    assert opened({**database.kvs, "service_settings": {"default_transaction_read_only": "off"}}).hindrances() == []
 
 
 def test_the_plan_names_an_idle_session_timeout_with_a_statement_that_ends_it(database, opened):

@@ -16,6 +16,7 @@ if TYPE_CHECKING:
 
 _READ_ONLY = "default_transaction_read_only"
 _IDLE = "idle_session_timeout"
+JUDGED = (_READ_ONLY, _IDLE)
 
 
 def settings_of(cursor: Cursor, login: str) -> dict[str, str] | None:
@@ -40,12 +41,12 @@ def of_server(cursor: Cursor, name: str) -> str | None:
     return rows[0][0] if rows else None
 
 
-def findings(cursor: Cursor, login: str) -> list[Finding]:
-    """What a plan must say of the settings of the service's ``login``. Writes nothing."""
+def findings(cursor: Cursor, login: str, own: dict[str, str]) -> list[Finding]:
+    """What a plan must say of the settings of the service's ``login``; the service's ``own`` win. Writes nothing."""
     settings = settings_of(cursor, login)
     if settings is None:
         return []
-    read_only, idle = (settings.get(name) or of_server(cursor, name) or "0" for name in (_READ_ONLY, _IDLE))
+    read_only, idle = (own.get(name) or settings.get(name) or of_server(cursor, name) or "0" for name in JUDGED)
     said = []
     # These are all the ways in which PostgreSQL lets one spell true.
     if read_only.lower().startswith(("on", "t", "y", "1")):

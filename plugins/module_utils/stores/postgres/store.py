@@ -65,6 +65,7 @@ class PostgresStore(Store):
         self._table = postgres_table.table_name(kvs.get("table_prefix") or "")
         self._login = kvs.get("service_user") or kvs.get("user") or ""
         self._search_path = kvs.get("search_path")
+        self._service_settings = {name: str(value) for name, value in (kvs.get("service_settings") or {}).items()}
         self._found: Place | None = None
         self._connection = PostgresConnection(kvs, self._table, postgres_record.SCHEMA)
         self._hosts = hosts_of(kvs)
@@ -148,7 +149,7 @@ class PostgresStore(Store):
     def hindrances(self) -> list[Finding]:
         def look(cursor) -> list[Finding]:
             of_triggers = postgres_trial.findings(cursor, self._place(cursor).oid)
-            return of_triggers + postgres_settings.findings(cursor, self._login)
+            return of_triggers + postgres_settings.findings(cursor, self._login, self._service_settings)
 
         return self._connection.read(look)
 

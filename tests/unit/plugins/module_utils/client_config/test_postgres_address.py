@@ -192,6 +192,12 @@ def test_other_options_are_no_matter(postgres, options):
     assert different(f"{postgres}      connectionParameters: {{options: '{options}'}}\n") == {}
 
 
+@pytest.mark.parametrize("spelt", ["-c default_transaction_read_only=off", "--Default-Transaction-Read-Only=off"])
+def test_a_setting_that_the_plan_judges_is_passed_on_if_the_service_sets_it_itself(postgres, spelt):
+    text = f"{postgres}      connectionParameters: {{options: '-cjit=off {spelt}'}}\n"
+    assert different(text) == {"service_settings": {"default_transaction_read_only": "off"}}
+
+
 @pytest.mark.parametrize(
     "query",
     ["SELECT 1", "/* ping */ SELECT 1", "select pg_is_in_recovery();", "SELECT 1 FROM public.dual ", "VALUES (1)", ";"],
