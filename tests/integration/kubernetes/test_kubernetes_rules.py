@@ -11,7 +11,8 @@ import pytest
 
 from lab.kubernetes.cluster import until
 from lab.kubernetes.shape import RECREATE, SECRET, STATEFUL_SET, Restarts, Shape, WritesBack
-from support.fleets.workloads import cluster, lab, workloads
+from support.fleets.fleet import seconds_by
+from support.fleets.workloads import await_timestamps, cluster, lab, workloads
 
 __all__ = ["cluster", "lab"]
 
@@ -92,6 +93,29 @@ def test_a_migration_waits_for_pods_in_order_an_init_container_and_a_grace_perio
         assert run.ok, run.tail
         services.assert_migrated()
         assert "one by one" in run.output and "one by one" in services.report()[1]
+
+
+def test_a_first_pod_that_cannot_start_costs_that_pod_and_the_printed_command_restarts_no_other(cluster, lab, tmp_path):
+    with workloads(cluster, lab, tmp_path, Shape(STATEFUL_SET, 3, init_failures=0)) as services:
+        (workload,) = services.workloads
+        first, *others = (f"{workload.name}-{place}" for place in range(3))
+        fault = workload.trust_store.with_name(first)
+        services.own[workload] = {"atlasdb_start_timeout": seconds_by(fault, 600, 60)}
+        services.write()
+        fault.touch()
+
+        run = services.play("migrate.yml")
+
+        assert not run.ok and "Its store is migrated, and one pod is missing" in " ".join(run.last_screen), run.tail
+        assert await_timestamps(workload, others) == {"timelock"}
+        serving = workload.processes()
+        fault.unlink()
+
+        run = services.type(run.commands[0])
+
+        assert run.ok, run.tail
+        services.assert_migrated()
+        assert all(process in workload.processes() for process in serving)
 
 
 def test_a_writer_that_undoes_the_hold_is_named_and_its_second_write_is_refused_before_a_pod_stops(

@@ -22,7 +22,7 @@ TRUST_STORE = Path("/etc/security/ca.pem")
 
 _NOT_ROOT = {"runAsNonRoot": True, "runAsUser": 1001, "runAsGroup": 1001, "seccompProfile": {"type": "RuntimeDefault"}}
 _NO_PRIVILEGES = {"allowPrivilegeEscalation": False, "readOnlyRootFilesystem": True, "capabilities": {"drop": ["ALL"]}}
-_FAIL_AT_FIRST = 'echo >>/tries/count; [ "$(wc -l </tries/count)" -gt {failures} ]'
+_FAIL_AT_FIRST = 'echo >>/tries/count; [ "$(wc -l </tries/count)" -gt {failures} ] && [ ! -e {folder}/"$HOSTNAME" ]'
 
 
 @dataclass(frozen=True)
@@ -56,7 +56,7 @@ class PodTemplate:
             spec["initContainers"] = [self._container("logs", restartPolicy="Always")]
         if shape.init_failures is not None:
             mounts = [*self._mounts(), {"name": "tries", "mountPath": "/tries"}]
-            command = ["/bin/sh", "-c", _FAIL_AT_FIRST.format(failures=shape.init_failures)]
+            command = ["/bin/sh", "-c", _FAIL_AT_FIRST.format(failures=shape.init_failures, folder=TRUST_STORE.parent)]
             spec.setdefault("initContainers", []).append(self._container("wait", command=command, volumeMounts=mounts))
             spec["volumes"].append({"name": "tries", "emptyDir": {}})
         if shape.hosts:

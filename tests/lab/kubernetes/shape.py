@@ -83,7 +83,9 @@ class Shape:
     pod_policy: str = ""
     """PARALLEL, for a StatefulSet."""
     init_failures: int | None = None
-    """Each pod has an init container, which fails so often before it succeeds."""
+    """Each pod has an init container, which fails so often before it succeeds, and while a file with the pod's name
+    lies beside the trust store.
+    """
     sidecar: str = ""
     """PLAIN is a container before that of the service. NATIVE is an init container that keeps running."""
     grace_seconds: int | None = None
