@@ -11,6 +11,7 @@ from typing import Any
 from ..module_utils.operations.timelock_server_lock import ARGUMENT_SPEC
 from ..module_utils.run.holder import holder_gone, holder_of_worker
 from ..plugin_utils.actions.node_action import NodeAction
+from ..plugin_utils.output.last_screen import note_servers_lock
 
 
 class ActionModule(NodeAction):
@@ -25,4 +26,6 @@ class ActionModule(NodeAction):
         if result.get("code") == "operator-locked" and holder_gone(result["holder"]):
             arguments["take_over"] = result["holder"]["run_id"]
             result = self.on_node("timelock_server_lock", arguments, task_vars)
+        if not result.get("failed"):
+            note_servers_lock(params["state"] != "released")
         return result

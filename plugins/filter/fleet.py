@@ -19,7 +19,6 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 import yaml
-from ansible import context
 from ansible.errors import AnsibleError, AnsibleFilterError
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.parsing.yaml.dumper import AnsibleDumper
@@ -42,7 +41,7 @@ from ..module_utils.run import journal
 from ..module_utils.server import configuration
 from ..plugin_utils.inventory.options import refuse_options, unread
 from ..plugin_utils.inventory.task_variables import as_seen_here
-from ..plugin_utils.output.command_line import command_for, options_to_add, to_type
+from ..plugin_utils.output.command_line import command_for, noting_options_to_add, to_type, with_options_to_add
 from ..plugin_utils.output.maker import made_by, now
 
 SERVICE_VARIABLES = (
@@ -358,7 +357,8 @@ def run_verdict(plan, hostvars, journal_path, check_mode, playbook="migrate.yml"
         lines = journal.read(journal_path)
     times = ends_of(journal.by_service(lines), plan["services"], os.path.dirname(journal_path))
     terminal = verdict.Terminal(playbook, command_for, to_type)
-    return verdict.verdict(plan, voices, times, check_mode, _reading(plan, hostvars), terminal)
+    told = verdict.verdict(plan, voices, times, check_mode, _reading(plan, hostvars), terminal)
+    return {**told, "lines": with_options_to_add(told["lines"])}
 
 
 def last_reading(plan: dict, hostvars: Mapping) -> dict:
@@ -386,15 +386,13 @@ def _voice(service, hostvars):
 
 def fleet_status(plan):
     """Where every service is now, and what to type."""
-    told, missing = status.fleet_status(plan, command_for), options_to_add(context.CLIARGS)
-    if missing and any("ansible-playbook " in line for line in told["lines"]):
-        told["lines"].append(f"To each command, add {missing}.")
-    return told
+    told = status.fleet_status(plan, command_for)
+    return {**told, "lines": with_options_to_add(told["lines"])}
 
 
 def run_document(plan, kind):
     """The plan as a document of that kind, in the format that other programs read."""
-    return document.document(kind, plan, now(), made_by(), command_for=command_for)
+    return noting_options_to_add(document.document(kind, plan, now(), made_by(), command_for=command_for))
 
 
 def server_configuration(cluster, member, is_new, keystore_password):

@@ -131,10 +131,10 @@ def _only_stopped(service: Service, refusals: Sequence[Mapping[str, Any]]) -> li
 def _way_out(service: Service, way_out: str) -> Call | None:
     named = number_to_vouch_for(service)
     choice = choose(way_out, service, named)
-    return Call(_for(service, f"{way_out}.yml") + _as_lost(named), choice) if choice else None
+    return Call(_for(service, f"{way_out}.yml") + as_lost(named), choice) if choice else None
 
 
-def _as_lost(named: str | None) -> str:
+def as_lost(named: str | None) -> str:
     """The options that say that TimeLock is lost, unless ``named`` is None."""
     number = f" -e timelock_highest_issued={shlex.quote(named)}" if named else ""
     return "" if named is None else f" -e timelock_lost=true{number}"
@@ -142,7 +142,7 @@ def _as_lost(named: str | None) -> str:
 
 def _rollback(service: Service, named: str | None = None) -> Call | None:
     """``named`` is given for a TimeLock that is lost: NUMBER, or empty where the record has what is needed."""
-    lost = _as_lost(named)
+    lost = as_lost(named)
     highest = str(LARGEST_BOUND) if named else named
     if not service.record.unfinished:
         return Call(_for(service, "reverse.yml") + lost, Choice(REVERSE, highest_issued=highest))

@@ -9,7 +9,9 @@ from __future__ import annotations
 import time
 from datetime import datetime
 
+from ..planning.outputs.failed_services import after_interruption, commands_of
 from ..planning.outputs.verdict import FAILED, Terminal, verdict
+from ..planning.service_plan import ServicePlan
 from ..procedures.table import PUT_BACK
 from ..run import journal
 from ..run.holder import YOUNG_SECONDS, holder_gone
@@ -46,7 +48,12 @@ def report_input_from_journal(lines: list, terminal: Terminal | None = None) -> 
     voices = {name: _recorded(lines, service, down.get(name)) for name, service in services.items()}
     settings = {key: last[key] for key in _SETTINGS}
     ended_at = {"ended": lines[-1]["time"], "of": last["by"]}
-    return {"plan": plan, "verdict": verdict(plan, voices, {}, False, None, terminal), **settings, **ended_at}
+    terminal = terminal or Terminal()
+    told = verdict(plan, voices, {}, False, None, terminal)
+    for name in (name for name, end in told["services"].items() if end["outcome"] == FAILED):
+        typed = after_interruption([ServicePlan.of(services[name])], last["playbook"])
+        told["services"][name].update(commands_of(typed, terminal.command_for))
+    return {"plan": plan, "verdict": told, **settings, **ended_at}
 
 
 def _recorded(lines: list, service: dict, down: dict | None) -> dict:

@@ -27,6 +27,8 @@ def preload(*plugins: str) -> None:
         return
     for plugin in plugins:
         import_module(f"{_PLUGINS}.{plugin}")
+    # From here on, a signal gives the run a last screen.
+    import_module(f"{_PLUGINS}.plugin_utils.output.last_screen")
     # One of Ansible, one of Jinja and one of ours: for each, Ansible loads all that are beside it.
     for name in ("default", "list", "atlasdb.timelock.server_urls"):
         filter_loader.get(name)

@@ -79,6 +79,24 @@ def to_type(playbook: str, purpose: str) -> list[str]:
     return [f"{purpose}, type{f' this, and add {missing}' if command and missing else ''}:", command or playbook]
 
 
+def with_options_to_add(lines: list[str]) -> list[str]:
+    """The ``lines``, and one more if they have commands that lack options."""
+    missing = any("ansible-playbook " in line for line in lines) and options_to_add(context.CLIARGS)
+    return [*lines, f"To each command, add {missing}."] if missing else lines
+
+
+def noting_options_to_add(document: Mapping[str, object]) -> dict[str, object]:
+    """The JSON ``document``, with the options that its commands lack."""
+    return {**document, "options_to_add": options_to_add(context.CLIARGS) or None}
+
+
+def called_playbook() -> str | None:
+    """The collection's playbook that this run was called with, such as ``migrate.yml``; None for any other."""
+    called = set(map(os.path.basename, context.CLIARGS.get("args") or ()))
+    own = (COLLECTION / "playbooks").glob("*.yml")
+    return next((one.name for one in own if called & {one.name, f"{NAME}.{one.stem}"}), None)
+
+
 def options_to_add(called: Mapping[str, Any]) -> str:
     """The options of a call that its commands lack, in words; empty if there are none.
 

@@ -25,8 +25,10 @@ _LONGEST_SECONDS = 20
 """The process ends after this long even if nobody reads its output."""
 
 
-def before_exit(last_word: Callable[[], None]) -> None:
-    """Call ``last_word`` when the process ends, after its workers. The exit status stays that of the signal.
+def before_exit(last_word: Callable[[bool], None]) -> None:
+    """Call ``last_word`` when the process ends, after its workers, and tell it whether a signal has ended the process.
+
+    The exit status stays that of the signal.
 
     Does nothing outside the main process of a run. A SIGHUP that is ignored, as by ``nohup``, stays ignored.
     """
@@ -35,12 +37,15 @@ def before_exit(last_word: Callable[[], None]) -> None:
     if multiprocessing.parent_process() or not (callable(on_ctrl_c) and callable(signal.getsignal(signal.SIGTERM))):
         return
 
+    received: list[int] = []
+
     @functools.cache
     def finish() -> None:
         _end_workers()
-        last_word()
+        last_word(bool(received))
 
     def end(number: int, _frame: FrameType | None) -> None:
+        received.append(number)
         try:
             if os.getpid() == run:
                 # A terminal that closes, and the command timeout, send their signal twice.
@@ -53,6 +58,7 @@ def before_exit(last_word: Callable[[], None]) -> None:
             signal.raise_signal(number)
 
     def interrupt(number: int, frame: FrameType | None) -> None:
+        received.append(number)
         try:
             on_ctrl_c(number, frame)
         finally:

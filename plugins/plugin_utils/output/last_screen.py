@@ -19,17 +19,22 @@ import mmap
 import os
 import sys
 import tempfile
+from collections.abc import Mapping
+from typing import Any
 
 from ansible import constants
 from ansible.plugins.loader import callback_loader
 from ansible.utils.display import Display
 
-from ...module_utils.planning.outputs.status import TO_GIVE_UP
-from ...module_utils.printable import limit_to, printable
+from ...module_utils.planning.outputs.failed_services import after_interruption
+from ...module_utils.planning.outputs.status import STATUS
+from ...module_utils.planning.service_plan import ServicePlan
+from ...module_utils.printable import printable
 from ...module_utils.report.outage import DONE
 from ...module_utils.report.outcome import left_down
 from ...module_utils.run import journal
-from .command_line import to_type
+from ...module_utils.run.journal_line import Line
+from .command_line import called_playbook, to_type
 from .exit_hook import before_exit
 from .run_reports import write_from_journal
 
@@ -46,11 +51,15 @@ def _file_in_memory() -> int:
 
 
 _IN_THE_MIDDLE = "The run has ended in the middle."
+_TO_SEE = "To see how the services are"
+_SERVERS = "timelock_servers.yml"
+_WITHOUT_A_STATUS = (STATUS, _SERVERS, "awx_workflow.yml")
+"""After these playbooks the services' status would tell nothing new."""
 _NOTE = mmap.mmap(-1, 1 << 16)
 _LINES = _file_in_memory()
 
 
-def note_line(path: str, playbook: str, line: dict) -> None:
+def note_line(path: str, playbook: str, line: Any) -> None:
     """Remember a ``line`` of the journal at ``path``, and the run's playbook, such as ``migrate.yml``."""
     with contextlib.suppress(OSError):
         os.write(_LINES, journal.as_bytes(line))
@@ -63,13 +72,18 @@ def note_verdict(screen: list[str]) -> None:
     _remember({"screen": screen})
 
 
-def _remember(noted: dict) -> None:
+def note_servers_lock(is_held: bool) -> None:
+    """Remember whether the run has the lock of TimeLock's servers, without which it changes none."""
+    _remember({"servers": is_held})
+
+
+def _remember(noted: Mapping[str, object]) -> None:
     text = json.dumps(noted).encode() + b"\0"
     if len(text) <= len(_NOTE):
         _NOTE[: len(text)] = text
 
 
-def _say() -> None:
+def _say(was_interrupted: bool) -> None:
     noted = json.loads(_NOTE[: _NOTE.find(b"\0", 0)] or b"{}")
     if "journal" in noted:
         written = journal.parse(os.pread(_LINES, os.fstat(_LINES).st_size, 0).splitlines())
@@ -80,12 +94,17 @@ def _say() -> None:
     # Another callback has shown the verdict in its own way, which may be one JSON document.
     elif noted.get("screen") and prints_like_the_default_callback():
         _show(noted["screen"])
+    elif noted.get("servers") and was_interrupted:
+        _show(servers_message(called_playbook()))
+    elif not noted and was_interrupted and (playbook := called_playbook()):
+        status = [] if playbook in _WITHOUT_A_STATUS else to_type(STATUS, _TO_SEE)
+        _show(["The run was interrupted. It has stopped and started nothing.", *status])
 
 
 before_exit(_say)
 
 
-def _report(folder: str, lines: list) -> list[str]:
+def _report(folder: str, lines: list[Line]) -> list[str]:
     """Write the report, and say where it is. The services that are down are printed whatever becomes of it."""
     try:
         page = write_from_journal(folder, lines)
@@ -105,12 +124,18 @@ def _show(lines: list[str]) -> None:
             os.write(2, f"{text}\n".encode())
 
 
-def interruption_message(lines: list, playbook: str) -> list[str]:
-    """The final message for a run that has no verdict, by the ``lines`` of its journal.
+def servers_message(playbook: str | None) -> list[str]:
+    """The final message for a run that was at work on TimeLock's servers.
 
-    Its commands ask the planner when they are typed, and so fit whatever the run has left.
+    A ``playbook`` of the user's own may set variables, such as the version, that the collection's would lack.
     """
-    down, said, limits = left_down(lines), [], []
+    again = to_type(_SERVERS, "To go on") if playbook == _SERVERS else ["To go on, type the same command."]
+    return [_IN_THE_MIDDLE, "A server of TimeLock may be stopped, and stays so until a run goes on.", *again]
+
+
+def interruption_message(lines: list[Line], playbook: str) -> list[str]:
+    """The final message for a run that has no verdict, by the ``lines`` of its journal."""
+    down, said, unfinished = left_down(lines), [], []
     for name, own in journal.by_service(lines).items():
         if name in down:
             since, nodes = _time(down[name]["since"]), ", ".join(down[name]["nodes"])
@@ -119,16 +144,15 @@ def interruption_message(lines: list, playbook: str) -> list[str]:
             said.append(f"{name}: begun, and not finished. No node that this run has stopped is still down.")
         else:
             continue
-        limits += [line["plan"]["services"][name]["limit"] for line in own if "plan" in line][-1:] or [name]
+        plans = [line["plan"]["services"][name] for line in own if "plan" in line]
+        unfinished.append(ServicePlan.of(plans[-1]) if plans else ServicePlan(limit=name))
     if not said:
-        return ["The run has ended before its verdict.", *to_type("status.yml", "To see how the services are")]
-    resume, abort = (f"{name}.yml {limit_to(limits)}" for name in ("resume", "abort"))
-    if playbook == "abort.yml":
-        return [_IN_THE_MIDDLE, *said, *to_type(abort, "To go on")]
-    return [_IN_THE_MIDDLE, *said, *to_type(resume, "To go on"), *to_type(abort, TO_GIVE_UP)]
+        return ["The run has ended before its verdict.", *to_type(STATUS, _TO_SEE)]
+    typed = [line for purpose, do in after_interruption(unfinished, playbook) for line in to_type(do, purpose)]
+    return [_IN_THE_MIDDLE, *said, *typed]
 
 
-def _is_unfinished(lines: list) -> bool:
+def _is_unfinished(lines: list[Line]) -> bool:
     """Whether the run has begun with the service of these ``lines``, and has not released its lock."""
     effects = [line for line in lines if "effect" in line]
     if not any(line["came"] in DONE for line in effects):

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import json
+from typing import Any
 
 from ansible.utils.display import Display
 
@@ -16,18 +17,19 @@ from ...module_utils.report.folder import without_report
 from ...module_utils.report.handover_report import file_of, report_of, write
 from ...module_utils.report.killed import is_over, report_input_from_journal
 from ...module_utils.run import journal
+from ...module_utils.run.journal_line import Line
 from ..report_page.page import page
-from .command_line import command_for
+from .command_line import command_for, noting_options_to_add
 from .maker import made_by, now
 
 
-def build_report(params: dict) -> dict:
+def build_report(params: dict[str, Any]) -> dict[str, Any]:
     """The report as a document. Raises OSError."""
     by = made_by()
-    return report_of(params, now(), {**by, "user": params.get("of") or by["user"]})
+    return noting_options_to_add(report_of(params, now(), {**by, "user": params.get("of") or by["user"]}))
 
 
-def write_report(params: dict) -> dict:
+def write_report(params: dict[str, Any]) -> dict[str, Any]:
     """Write the report as JSON and as a page, and return it. Raises OSError."""
     report = build_report(params)
     # The JSON comes first, so that a report exists even if the page fails.
@@ -42,7 +44,7 @@ def write_killed_runs_reports(directory: str) -> list[str]:
     return [page for lines in found if is_over(lines) and (page := write_from_journal(directory, lines))]
 
 
-def _lines(path: str) -> list:
+def _lines(path: str) -> list[Line]:
     """The lines of another run's journal. One that cannot be read is no matter for this run."""
     try:
         return journal.read(path)
@@ -51,7 +53,7 @@ def _lines(path: str) -> list:
         return []
 
 
-def write_from_journal(directory: str, lines: list) -> str | None:
+def write_from_journal(directory: str, lines: list[Line]) -> str | None:
     """Write a report from the journal ``lines`` alone, if they suffice, and return its page's path. Raises OSError."""
     told = report_input_from_journal(lines, Terminal(command_for=command_for))
     if told is None:

@@ -7,17 +7,21 @@
 from __future__ import annotations
 
 import fcntl
+import json
 import os
 import signal
 
 import pytest
 
 from lab.callback.breakpoints import moment_of
+from procedures.test_reverse import IMPATIENT, MARGIN, _lose_timelock, _lost
 from procedures.test_wide_service import AWAIT, ONE_FORK, PATIENT, TELL, Gate
-from support.fleets.fleet import Fleet, Run, fleet, lab, wait_for
+from support.fleets.fleet import Fleet, Run, fleet, lab, new_lab, wait_for
 from support.machine import mounts
 
 __all__ = ["lab"]
+
+LOOK = "Look at the node and its configuration"
 
 
 def ended_by(number: signal.Signals, run: Run) -> Run:
@@ -59,12 +63,43 @@ def test_a_cancelled_job_with_a_full_disk_and_then_a_closed_terminal_each_say_wh
             ended_by(signal.SIGHUP, closed)
         assert named_as_down(services, closed) == [node.name for node in others]
         assert "add -e token as before:" in closed.tail and "hunter2" not in closed.output
-        assert services.report()[0]["services"][services.services[0].name]["end"]["outcome"] == "failed"
+        report, page = services.report()
+        end = report["services"][services.services[0].name]["end"]
+        assert (end["outcome"], [end["command"], end["other_command"]["command"]]) == ("failed", closed.commands)
+        assert report["options_to_add"] == "-e token as before" and "hunter2" not in json.dumps(report)
+        assert all(f"type this, and add -e token as before: {command}" in page for command in closed.commands)
 
         assert closed.commands[0].endswith(f"resume.yml --limit {services.services[0].name} --forks 1")
         typed = services.type(closed.commands[0])
         assert typed.ok, typed.tail
         services.assert_migrated()
+
+
+def test_a_run_that_is_interrupted_while_it_looks_at_the_nodes_says_that_it_has_stopped_nothing(lab, tmp_path):
+    with fleet(lab, tmp_path, 1, rate=2) as services:
+        run = services.begin("migrate.yml")
+        wait_for(lambda: any(event.get("task") == LOOK for event in run.events), "the look's result")
+        ended_by(signal.SIGTERM, run)
+        assert "The run was interrupted. It has stopped and started nothing." in run.last_screen, run.tail
+        assert run.commands[0].endswith("status.yml") and run.begun() == []
+
+
+@pytest.mark.long("faults")
+def test_the_command_after_ctrl_c_in_a_rollback_from_a_lost_timelock_ends_it(tmp_path):
+    with new_lab(tmp_path / "lab") as own, fleet(own, tmp_path / "fleet", 1, rate=2) as services:
+        services.migrate()
+        services.assert_migrated()
+        above = _lose_timelock(own) + 2 * MARGIN
+        services.set(**IMPATIENT)
+        run = services.begin("reverse.yml", *_lost(above), breakpoints=("begin-reverse_configure",))
+        run.wait_at("begin-reverse_configure")
+        (command,) = ended_by(signal.SIGINT, run).commands
+
+        typed = services.type(command)
+
+        assert typed.ok and "resume.yml" in command, typed.tail
+        services.assert_as_before()
+        assert services.store(services.services[0])[1] > above
 
 
 @pytest.mark.long("faults")
@@ -100,4 +135,5 @@ def test_the_status_says_that_the_run_with_the_lock_is_suspended_and_how_to_wake
         assert "That run is suspended" in status.output and f"kill -CONT {run.process.pid} " in status.output, (
             status.tail
         )
+        assert "resume.yml" not in status.output and "abort.yml" not in status.output, status.tail
         assert run.ok, run.tail

@@ -32,23 +32,28 @@ def namespaces(service: Service) -> set[str]:
     return {name for node in service.nodes for name in re.findall(r"\bnew-\w+", node.config_path.read_text())}
 
 
+WOULD = {
+    "abort.yml": ["would be put back", "would roll back", "would be put back", "left alone", "left alone"],
+    "resume.yml": ["would migrate", "would migrate", "would be renamed", "would be started", "left alone"],
+}
+DID = {
+    "abort.yml": ["put back", "reversed", "put back", "left alone", "left alone"],
+    "resume.yml": ["migrated", "migrated", "renamed", "started", "left alone"],
+}
+
+
 @pytest.mark.parametrize(
-    ("playbook", "at_once", "would", "did"),
+    ("playbook", "waves", "at_once"),
     [
-        (
-            "abort.yml", 1,
-            ["would be put back", "would roll back", "would be put back", "left alone", "left alone"],
-            ["put back", "reversed", "put back", "left alone", "left alone"],
-        ),
-        pytest.param(
-            "resume.yml", 2,
-            ["would migrate", "would migrate", "would be renamed", "would be started", "left alone"],
-            ["migrated", "migrated", "renamed", "started", "left alone"],
-            marks=pytest.mark.long("kills"),
-        ),
+        ("abort.yml", [2, 3], 1),
+        pytest.param("abort.yml", [5], 2, marks=pytest.mark.long("kills")),
+        pytest.param("resume.yml", [1, 4], 1, marks=pytest.mark.long("kills")),
+        pytest.param("resume.yml", [5], 2, marks=pytest.mark.long("kills")),
     ],
-)  # fmt: skip
-def test_one_run_takes_each_service_its_own_way_and_begins_nothing(lab, tmp_path, playbook, at_once, would, did):
+    ids=["abort in waves", "abort side by side", "resume in waves", "resume side by side"],
+)
+def test_one_run_takes_each_service_its_own_way_and_begins_nothing(lab, tmp_path, playbook, waves, at_once):
+    would, did = WOULD[playbook], DID[playbook]
     with fleet(lab, tmp_path, 2, 1, 1, 1, 1, rate=2) as services:
         held, invalidated, renaming, down, untouched = services.services
         services.set(timelock_waves=[5], **QUICK)
@@ -61,6 +66,7 @@ def test_one_run_takes_each_service_its_own_way_and_begins_nothing(lab, tmp_path
         down.nodes[0].kill()
         process = untouched.nodes[0].process()
 
+        services.set(timelock_waves=waves, **QUICK)
         checked = services.play(playbook, "--check")
         assert checked.ok and checked.changed == {} and outcomes(services, checked) == would, checked.tail
         run = services.play(playbook, "-e", f"timelock_side_by_side={at_once}")

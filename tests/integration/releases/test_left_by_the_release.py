@@ -55,7 +55,7 @@ def test_what_0_1_0_left_is_migrated_and_goes_back_to_the_files_that_it_kept(lab
         services.set(timelock_waves=[len(states)], timelock_quiet_seconds=1)
         first = {node: node.config_path.read_text() for node in services.nodes}
         for service, left in zip(services.services, states, strict=True):
-            _leave(services, service, {**left, "nodes": [left["files"]], "timelock": ABOVE_0_1_0})
+            _leave(services, service, _as_later(left))
         migrated = services.nodes[0]
         assert migrated.name not in services.migrate().changed
         _assert_migrated_and_back(services, first)
@@ -94,6 +94,30 @@ def test_what_a_later_release_left_is_reported_migrated_by_its_plan_and_goes_bac
         _assert_migrated_and_back(services, first)
 
 
+@pytest.mark.long("kills")
+@pytest.mark.parametrize("playbook", ["resume.yml", "abort.yml"])
+@pytest.mark.parametrize("version", LEFT)
+def test_resume_and_abort_end_each_run_that_a_release_left_unfinished(lab, tmp_path, version, playbook):
+    states = LEFT[version]
+    if version == "0.1.0":
+        states = {state: _as_later(left) for state, left in states.items()}
+    with fleet(lab, tmp_path, *(len(left["nodes"]) for left in states.values()), rate=2) as services:
+        services.set(timelock_waves=[len(states)], timelock_quiet_seconds=1)
+        named = dict(zip(states, services.services, strict=True))
+        # One node was left with a list that lacks the third server, so that one must not lead.
+        lab.timelock.kill(2)
+        for state, service in named.items():
+            _leave(services, service, states[state])
+        lab.timelock.start_node(2)
+
+        run = services.play(playbook)
+
+        assert run.ok, run.tail
+        moved = ("migrated", "held_for_a_list", *(("held", "invalidated") if playbook == "resume.yml" else ()))
+        Fleet(lab, tmp_path / "moved", [named[state] for state in named if state in moved]).assert_migrated()
+        Fleet(lab, tmp_path / "embedded", [named[state] for state in named if state not in moved]).assert_as_before()
+
+
 @pytest.mark.parametrize("version", SERVERS)
 def test_the_record_of_a_server_says_that_it_serves_with_the_files_that_it_has(tmp_path, monkeypatch, version):
     monkeypatch.chdir(tmp_path)
@@ -115,6 +139,11 @@ def test_a_workload_that_a_release_left_is_migrated_and_goes_back(monkeypatch, v
     results = [back.stage(OLD, embedded=True, from_timelock=True), back.stop(), back.start()]
     assert not any(result.get("failed") for result in results)
     assert [pod["read"] for pod in cluster.pods] == [OLD] * 2 and cluster.workload["spec"]["template"]["spec"] == SPEC
+
+
+def _as_later(left: dict) -> dict:
+    """What 0.1.0 ``left``, in the shape in which it is recorded of later releases."""
+    return {**left, "nodes": [left["files"]], "timelock": ABOVE_0_1_0}
 
 
 def _assert_migrated_and_back(services: Fleet, first: dict[Node, str]) -> None:

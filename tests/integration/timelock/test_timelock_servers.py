@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import signal
 from types import SimpleNamespace
 
 import pytest
@@ -256,6 +257,18 @@ def test_a_run_that_was_killed_between_stop_and_start_is_gone_on_with(cluster):
     assert cluster.fresh("orders") > before
     run = cluster.play(OLD)
     assert run.ok and not run.changed, (run.changed, run.tail)
+
+
+@pytest.mark.long("hosts")
+def test_a_run_that_is_interrupted_between_stop_and_start_says_what_to_type(cluster):
+    settings = {"timelock_server_settings": {"runtime": {"max-number-of-clients": 800}}}
+    run = cluster.begin(cluster.version, **settings)
+    wait_for(lambda: any(event.get("name") == "Configure it" for event in run.events), "a server is stopped")
+    run.process.send_signal(signal.SIGINT)
+    assert "A server of TimeLock may be stopped" in run.wait().tail
+    assert run.commands[0].endswith("/timelock_servers.yml"), run.tail
+    again = cluster.play(cluster.version)
+    assert again.ok and "type:" not in again.tail, again.tail
 
 
 @pytest.mark.long("hosts")

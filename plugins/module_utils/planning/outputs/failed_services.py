@@ -6,15 +6,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Callable, List, NamedTuple
 
-from ...printable import printable
-from ..grouping import abbreviate_names, group_by_text
+from ...printable import limit_to, printable
+from ..grouping import abbreviate_names, group_by_text, grouped
+from ..next_command import as_lost
 from ..node_state import SERVING, UNKNOWN, availability, states_of
 from ..service_plan import ServicePlan
+from ..ways_out import ABORT, RESUME
 from .conditions import describe_service, log_causes, shortened
-from .status import STATUS, Instruction, instructions, status_of
+from .status import STATUS, TO_GIVE_UP, CommandFor, Instruction, instructions, status_of
 
 ToType = Callable[[str, str], List[str]]
 """Gives two lines for a playbook and a purpose: one that begins with the purpose, and the command."""
@@ -84,6 +86,30 @@ class Failed(NamedTuple):
         headline = f"{name} is {state}." if state else f"It is not known whether {name} is up."
         is_unread = not is_up and all(one.state in (SERVING, UNKNOWN) for one in states.values())
         return cls(name, f"{headline} {result}", details, typed, 2 if not is_up else 1 if failures else 0, is_unread)
+
+
+def after_interruption(services: Iterable[ServicePlan], playbook: str) -> list[Instruction]:
+    """What to type for the ``services`` that a run of ``playbook`` has left unfinished, without reading them.
+
+    Both commands ask the planner when they are typed. They need only the number that a person has named for a lost
+    TimeLock, which must reach no other service. A rollback without TimeLock cannot be given up.
+    """
+    way_on, typed = ABORT if playbook == f"{ABORT}.yml" else RESUME, []
+    by_number = grouped(
+        (None if one.highest_proved or one.live else one.highest_issued, one.limit or ",".join(one.nodes))
+        for one in services
+    )
+    for number, limits in by_number.items():
+        typed.append(Instruction("To go on", f"{way_on}.yml {limit_to(limits)}{as_lost(number)}"))
+        if way_on == RESUME and number is None:
+            typed.append(Instruction(TO_GIVE_UP, f"{ABORT}.yml {limit_to(limits)}"))
+    return typed
+
+
+def commands_of(typed: Sequence[Instruction], command_for: CommandFor) -> dict[str, object]:
+    """What a report keeps of the instructions for one service."""
+    others = ({"purpose": purpose, "command": command} for purpose, do in typed[1:] if (command := command_for(do)))
+    return {"command": command_for(typed[0].do), "other_command": next(others, None)}
 
 
 def lines_of(failed: Failed, to_type: ToType) -> list[str]:

@@ -33,7 +33,7 @@ from ..node_state import UNKNOWN, availability, states_of
 from ..service_plan import ServicePlan, service_plans
 from .conditions import describe_service, shortened
 from .downtime import downtime
-from .failed_services import Failed, ToType, last_screen, lines_of, plain_command_lines
+from .failed_services import Failed, ToType, commands_of, last_screen, lines_of, plain_command_lines
 from .in_part import arrived_in_part, missing_nodes
 from .status import CommandFor, no_command, status_of, trouble
 from .steadiness import check_stayed_up, seconds_watched
@@ -147,7 +147,7 @@ def verdict(
         if end["outcome"] not in _GOOD:
             failed.append(_failed(plan, service, ends[name], voices[name], now, terminal.playbook))
     for one in failed:
-        ends[one.service]["command"] = terminal.command_for(one.instructions[0].do)
+        ends[one.service].update(commands_of(one.instructions, terminal.command_for))
     return {
         "run_id": plan["run_id"],
         "services": ends,
@@ -295,6 +295,7 @@ def _end(service: ServicePlan, voice: dict, times: dict) -> dict:
         "left": left.get("words") or lost,
         "watched_seconds": None,
         "command": None,
+        "other_command": None,
         "turned_back": False,
         "accepted_unproven": _accepted(service, voice),
     }

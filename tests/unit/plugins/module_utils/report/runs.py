@@ -33,7 +33,7 @@ def end(**more) -> dict:
         "window_seconds": 15.25, "expected_seconds": None, "down_since": None, "node_times": {},
         "failure": None, "left": None,
         "serving": None, "now": None, "nodes": None, "evidence": {}, "command": None, "watched_seconds": None,
-        "missing": {}, "in_part": None, "turned_back": False, "accepted_unproven": None, **more,
+        "other_command": None, "missing": {}, "in_part": None, "turned_back": False, "accepted_unproven": None, **more,
     }  # fmt: skip
 
 

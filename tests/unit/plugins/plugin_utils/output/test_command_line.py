@@ -17,9 +17,11 @@ from ansible.cli.playbook import PlaybookCLI
 from ansible.parsing.dataloader import DataLoader
 from ansible.parsing.splitter import parse_kv
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.command_line import (
+    called_playbook,
     command_as_called,
     options_to_add,
     to_type,
+    with_options_to_add,
 )
 from hypothesis import given, strategies as st
 
@@ -210,3 +212,19 @@ def test_a_plan_file_is_kept_only_for_the_playbooks_that_are_not_held_to_it():
     called = {"extra_vars": ("timelock_plan_file=plan.json",)}
     kept = [name for name in ("resume", "abort", "migrate") if "plan.json" in command_as_called(f"{name}.yml", called)]
     assert kept == ["resume", "abort"]
+
+
+def test_lines_say_what_to_add_only_if_they_have_a_command(monkeypatch):
+    monkeypatch.setattr(context, "CLIARGS", {"extra_vars": ("token=hunter2",)})
+    assert with_options_to_add(["type: ansible-playbook x"])[1:] == ["To each command, add -e token as before."]
+    assert with_options_to_add(["orders: migrated"]) == ["orders: migrated"]
+
+
+@pytest.mark.parametrize(
+    ("called", "playbook"),
+    [("atlasdb.timelock.abort", "abort.yml"), ("playbooks/abort.yml", "abort.yml"), ("site.yml", None)],
+    ids=["installed", "a checkout", "a playbook of the user's"],
+)
+def test_a_playbook_of_the_collection_is_known_by_its_name_and_by_its_path(monkeypatch, called, playbook):
+    monkeypatch.setattr(context, "CLIARGS", {"args": (called,)})
+    assert called_playbook() == playbook

@@ -21,9 +21,9 @@ def as_ansible_does(number, frame):
     signal.signal(number, signal.SIG_DFL)
     raise KeyboardInterrupt
 
-def last_word():
+def last_word(was_interrupted):
     signal.raise_signal(int(sys.argv[3]))
-    print("the worker lives" if worker.is_alive() else "the last word", flush=True)
+    print("the worker lives" if worker.is_alive() else f"the last word: {was_interrupted}", flush=True)
 
 worker = multiprocessing.get_context("fork").Process(target=time.sleep, args=(60,))
 worker.start()
@@ -54,4 +54,4 @@ NO_SIGNAL = signal.SIGWINCH
 def test_the_last_word_is_said_once_and_the_status_is_the_signals(first, during_the_last_word, on_hangup, status):
     arguments = [exit_hook.__file__, str(first.value), str(during_the_last_word.value), on_hangup]
     run = subprocess.run([sys.executable, "-c", RUN, *arguments], capture_output=True, text=True, check=False)
-    assert (run.stdout, run.stderr, run.returncode) == ("the last word\n", "", status)
+    assert (run.stdout, run.stderr, run.returncode) == (f"the last word: {status != 0}\n", "", status)

@@ -7,7 +7,10 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.last_screen import interruption_message
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.last_screen import (
+    interruption_message,
+    servers_message,
+)
 
 SERVES = [{"kind": "serving"}]
 
@@ -38,20 +41,39 @@ def test_each_service_that_is_down_is_named_with_its_nodes_and_since_when(then, 
     assert said[1] == f"orders: told to stop, and not seen to serve since 2026-12-21T01:02:{since}Z: {left}."
 
 
+def locked(name, limit, **more):
+    plan = {"services": {name: {"service": name, "limit": limit, "resuming": False, **more}}}
+    return [
+        line(0, "n", "record", "changed", "prepare", name, holder={"run_id": "run"}),
+        {"time": "", "service": name, "step": "prepare", "came": "seen", "plan": plan},
+    ]
+
+
 @pytest.mark.parametrize(
     ("playbook", "typed"), [("rename_namespace.yml", ["resume", "abort"]), ("abort.yml", ["abort"])]
 )
 def test_the_commands_are_for_the_services_that_the_run_has_left_unfinished(playbook, typed):
-    def locked(name, limit):
-        plan = {"services": {name: {"service": name, "limit": limit, "resuming": False}}}
-        return [
-            line(0, "n", "record", "changed", "prepare", name, holder={"run_id": "run"}),
-            {"time": "", "service": name, "step": "prepare", "came": "seen", "plan": plan},
-        ]
-
     finished = [*locked("mail", "mail"), line(3, "n", "record", "changed", "report", "mail")]
     said = interruption_message([*locked("orders", "orders"), *locked("users", "u-1,u-2"), *finished], playbook)
     assert said[4::2] == [f"ansible-playbook atlasdb.timelock.{name} --limit orders,u-1,u-2" for name in typed]
+
+
+def test_the_number_that_was_named_for_a_lost_timelock_is_in_the_command_of_its_service_alone():
+    lines = [
+        *locked("orders", "orders", highest_issued="9000000"),
+        *locked("users", "users", highest_issued="5", highest_proved=True),
+        *locked("mail", "mail", highest_issued="7", live=True),
+    ]
+    assert [one.removeprefix("ansible-playbook ") for one in interruption_message(lines, "resume.yml")[5::2]] == [
+        "atlasdb.timelock.resume --limit orders -e timelock_lost=true -e timelock_highest_issued=9000000",
+        "atlasdb.timelock.resume --limit users,mail",
+        "atlasdb.timelock.abort --limit users,mail",
+    ]
+
+
+def test_a_run_on_the_servers_names_their_playbook_only_if_that_was_called():
+    assert servers_message("timelock_servers.yml")[-1] == "ansible-playbook atlasdb.timelock.timelock_servers"
+    assert servers_message(None)[-1] == "To go on, type the same command."
 
 
 LOCKED = line(0, "o-1", "record", "changed", "prepare", holder={"run_id": "run"})

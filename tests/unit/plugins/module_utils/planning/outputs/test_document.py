@@ -45,7 +45,8 @@ def explained(heading):
 @pytest.mark.parametrize("kind", [PLAN, STATUS, REPORT])
 def test_every_key_of_the_document_is_explained(kind):
     made = document(kind, planned(), MADE, BY, {"orders": {}} if kind == REPORT else None)
-    assert set(made) | {"playbook", "server_version", "ended", "command"} == explained("The document")
+    of_the_call = {"playbook", "server_version", "ended", "command", "options_to_add"}
+    assert set(made) | of_the_call == explained("The document")
     assert set(made["services"]["orders"]) | {"end"} == explained("A service")
     assert set(made["services"]["orders"]["status"]) == explained("`status`")
 

@@ -177,6 +177,7 @@ def test_the_last_screen_has_the_state_the_cause_and_the_commands_and_the_report
     end = told["services"]["orders"]
     assert (end["command"], end["evidence"]) == (screen[-3], {"orders-2": "at Main.java:1"})
     assert "Main.java" not in " ".join(screen)
+    assert end["other_command"] == {"purpose": screen[-2].removesuffix(", type:"), "command": screen[-1]}
 
 
 def test_of_forty_failed_services_the_screen_has_those_that_are_down_the_count_and_where_to_read_on():
