@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+from typing import TypedDict
+
 LOGIN = {
     "type": "dict",
     "options": {
@@ -41,6 +43,22 @@ KVS = {
         "validate_certs": {"type": "bool", "default": True},
     },
 }
+
+
+class Kvs(TypedDict, total=False):
+    """What KVS has for a connection to PostgreSQL. An option that is not set may be missing, or None."""
+
+    hosts: list[str]
+    port: int
+    user: str
+    password: str
+    database: str
+    ca_path: str
+    client_cert: str
+    client_key: str
+    sslmode: str
+    validate_certs: bool
+
 
 TIMELOCK = {
     "servers": {"type": "list", "elements": "str", "required": True},

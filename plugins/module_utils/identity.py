@@ -4,8 +4,7 @@
 
 """Whether two looks at a key-value service saw the same one.
 
-An identity is what ``Store.identity`` returns: a dictionary with ``type``, so that it can travel as an Ansible
-variable and stand in a record.
+An Identity is a dictionary, so that it can travel as an Ansible variable and stand in a record.
 """
 
 from __future__ import annotations
@@ -71,7 +70,7 @@ _PLACE = {"postgres": "schema", "cassandra": "table_id"}
 """The key of an identity that is None while there is no timestamp table."""
 
 
-def same_kvs(one: dict, other: dict) -> str | None:
+def same_kvs(one: Identity, other: Identity) -> str | None:
     """The difference between two identities of a key-value service, as text; None if they match."""
     kind = one.get("type")
     if kind not in _SAME or other.get("type") != kind:
@@ -98,7 +97,7 @@ def _other_hosts(before: list, now: list) -> str | None:
     return f"its nodes are {', '.join(now) or 'none'}, and were {', '.join(before)}"
 
 
-def later_identity(before: dict, now: dict) -> None:
+def later_identity(before: Identity, now: Identity) -> None:
     """Refuse ``kvs-identity`` unless ``now`` is the key-value service of ``before``, and not at an earlier position."""
     difference = same_kvs(before, now)
     if difference:
@@ -111,7 +110,7 @@ def later_identity(before: dict, now: dict) -> None:
         )
 
 
-def bound_of(identity: dict) -> str | None:
+def bound_of(identity: Identity) -> str | None:
     """A unique identifier of the bound, or None if there is no timestamp table."""
     kind = identity.get("type")
     if kind not in _PLACE or identity.get(_PLACE[kind]) is None:

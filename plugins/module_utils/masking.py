@@ -53,8 +53,8 @@ def redact(text: str) -> str:
 
 
 def _redact_lines(text: str) -> str:
-    lines: list = []
-    hidden_below: re.Match | None = None
+    lines: list[str] = []
+    hidden_below: re.Match[str] | None = None
     option_at: int | None = None
     for line in text.splitlines(keepends=True):
         body = line.rstrip("\r\n")
@@ -77,12 +77,12 @@ def _redact_lines(text: str) -> str:
     return "".join(lines)
 
 
-def _is_deeper(indent: re.Match, other: re.Match) -> bool:
+def _is_deeper(indent: re.Match[str], other: re.Match[str]) -> bool:
     """Whether a line is indented deeper than another. If both are comments, indentation after the # counts too."""
     return indent.end(1) > other.end(1) or bool(indent[2] and other[2] and indent.end() > other.end())
 
 
-def _redact_line(body: str) -> tuple:
+def _redact_line(body: str) -> tuple[str, bool, bool]:
     """The redacted line, whether a secret may continue in deeper lines, and whether the line ends in a secret option.
 
     The value of such an option is the next word, for example the next element of a list.
@@ -113,7 +113,7 @@ def _redact_line(body: str) -> tuple:
     return shown, goes_on, ends_in_option
 
 
-def _without_login(word: re.Match) -> str:
+def _without_login(word: re.Match[str]) -> str:
     """A word without the password of a URL in it, which may hold an @ or a slash that nobody has escaped."""
     login, at, rest = word.group().rpartition("@")
     return _LOGIN.sub(rf"\1{MASK}", login) + at + rest

@@ -15,8 +15,9 @@ from __future__ import annotations
 
 import time
 from dataclasses import dataclass
+from typing import TypedDict
 
-from .identity import later_identity
+from .identity import Identity, later_identity
 from .refusal import Refusal
 
 REASONS = ("accept_unproven", "accept_identity")
@@ -47,6 +48,14 @@ SERVING = "serving"
 """Proof that a node serves, with a process that is younger than its configuration."""
 
 
+class Stamp(TypedDict):
+    """A moment on the controller: by the ``wall`` clock, and in seconds since the ``boot`` with this ``boot_id``."""
+
+    wall: float
+    boot: float
+    boot_id: str
+
+
 @dataclass(frozen=True)
 class Guard:
     """The lock that an effect must still hold when it happens: which run, and its epoch."""
@@ -69,12 +78,12 @@ def boot_id() -> str:
         return ""
 
 
-def stamp_now() -> dict:
+def stamp_now() -> Stamp:
     """The controller's time, on both clocks."""
     return {"wall": time.time(), "boot": _boot_clock(), "boot_id": boot_id()}
 
 
-def later_stamp(stamp: dict, seconds: float) -> dict:
+def later_stamp(stamp: Stamp, seconds: float) -> Stamp:
     """``stamp`` plus the ``seconds`` that a task begun at ``stamp`` took until its look, by the task's own clock."""
     return {**stamp, "wall": stamp["wall"] + seconds, "boot": stamp["boot"] + seconds}
 
@@ -139,7 +148,7 @@ def _check_age(proof: dict, max_age: float) -> None:
         raise Refusal("proof-missing", found, do)
 
 
-def require_offline(nodes: list, proofs: list, identity: dict, max_age: float, waived: bool) -> None:
+def require_offline(nodes: list, proofs: list, identity: Identity, max_age: float, waived: bool) -> None:
     """Refuse unless every one of ``nodes`` is proved held and gone, and then nobody had a session at the store.
 
     The latter is proved for the service by ``sessions``, or by ``kvs_sockets`` of each of ``nodes``. Where ``waived``
@@ -194,7 +203,7 @@ def require_each(kind: str, nodes: list, proofs: list, max_age: float, waived: b
             raise Refusal("proof-missing", f"{_name({'kind': kind, 'node': node})} is missing.")
 
 
-def require_timelock(proof: dict | None, identity: dict, above: int, max_age: float) -> None:
+def require_timelock(proof: dict | None, identity: Identity, above: int, max_age: float) -> None:
     """Refuse unless TimeLock is proved to be above ``above``.
 
     Raises Refusal: ``proof-missing``, ``timelock-behind`` where the fresh timestamp is not above it, or

@@ -9,7 +9,7 @@ from __future__ import annotations
 from contextlib import closing
 
 from ..arguments import KVS
-from ..identity import later_identity
+from ..identity import Identity, later_identity
 from ..proofs import Guard
 from ..refusal import Refusal
 from ..run.holder import holder_gone, holder_lives, refuse_suspended
@@ -17,7 +17,7 @@ from ..run.operation import Caller, Result, operation
 from ..stores.interface import Store
 from ..stores.lock import describe, must_take, next_epoch, noted, released_by, require_guard
 from ..stores.opening import open_store
-from ..stores.record import Record
+from ..stores.record import Document, Holder, Record
 
 ARGUMENT_SPEC = {
     "kvs": KVS,
@@ -44,12 +44,12 @@ def handover_record(
     state: str,
     run_id: str,
     epoch: int | None = None,
-    holder: Result | None = None,
+    holder: Holder | None = None,
     take_over: str | None = None,
     obeyed_epoch: int = 0,
     planned_epoch: int | None = None,
-    changes: Result | None = None,
-    kvs_identity: Result | None = None,
+    changes: Document | None = None,
+    kvs_identity: Identity | None = None,
 ) -> Result:
     """Bring the record into ``state``; see the module's RETURN.
 
@@ -94,7 +94,7 @@ def _free(store: Store, before: Record | None, dead: str, check_mode: bool) -> d
         do = "Wait for that run to end. If it hangs, end its processes first."
         raise Refusal("operator-locked", f"The lock is held by {who}, and that run is still alive.", do)
     guard = Guard(dead, before.epoch)
-    changes = {"freed": released_by(guard)}
+    changes: Document = {"freed": released_by(guard)}
     after = noted(before, guard, changes, True)
     if not check_mode:
         store.note(guard, changes, True)

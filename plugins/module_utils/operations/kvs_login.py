@@ -78,7 +78,7 @@ def _foreseen(store: Store, login: str, before: bool, enabled: bool, guard: Guar
     """The change that would be made to the login, for check mode."""
     require_guard(store.record(), guard)
     ends = store.ends_sessions and not enabled
-    ended = [session for session in store.sessions([]) if session["user"] == login] if ends else []
+    ended = [session for session in store.sessions() if session["user"] == login] if ends else []
     return LoginChange(before, enabled, ended)
 
 

@@ -10,11 +10,13 @@ from collections.abc import Callable, Mapping
 
 from ..addresses import split
 from ..client_config.reading import TIMELOCK
+from ..look import Ends, LoginTried, NodeLook, ServiceRoute
+from ..run.operation import Result
 
-_TLS = ("sslmode", "ca_path")
 
-
-def try_login_on_node(facts: Mapping, login: Mapping | None, on_node: Callable[[dict], dict]) -> dict | None:
+def try_login_on_node(
+    facts: NodeLook, login: Mapping[str, str] | None, on_node: Callable[[Result], Result]
+) -> LoginTried | None:
     """What kvs_login_info says, which ``on_node`` runs; None unless the node is to get ``login`` on PostgreSQL.
 
     ``facts`` is the result of client_config_info so far.
@@ -30,8 +32,8 @@ def try_login_on_node(facts: Mapping, login: Mapping | None, on_node: Callable[[
         return _untried("the service shows a client certificate")
     if not servers or not route["sslmode"]:
         return _untried("only the service itself can resolve its connection's settings")
-    database = route["database"] or facts["kvs"]["database"]
-    process, tls = facts["probe"]["process"], {key: route[key] for key in _TLS}
+    database = route["database"] or (facts["kvs"] or {})["database"]
+    process, tls = facts["probe"]["process"], {"sslmode": route["sslmode"], "ca_path": route["ca_path"]}
     result = on_node({"servers": servers, "database": database, "pid": process.get("main"), **login, **tls})
     if "sessions" not in result:
         return _untried(str(result.get("msg") or "no reason given").rstrip("."))
@@ -42,7 +44,7 @@ def try_login_on_node(facts: Mapping, login: Mapping | None, on_node: Callable[[
     return {"sessions": result["sessions"], "denied": denied, "untried": result["untried"] + unclear}
 
 
-def _servers(route: Mapping, sockets: list[Mapping]) -> list[str]:
+def _servers(route: ServiceRoute, sockets: list[Ends]) -> list[str]:
     """The servers of the configuration. Where a placeholder hides a host, the node's connections show it."""
     found = []
     for host, port in zip(route["hosts"], route["ports"]):
@@ -50,5 +52,5 @@ def _servers(route: Mapping, sockets: list[Mapping]) -> list[str]:
     return list(dict.fromkeys(found))
 
 
-def _untried(why: str) -> dict:
+def _untried(why: str) -> LoginTried:
     return {"sessions": [], "denied": [], "untried": [why]}

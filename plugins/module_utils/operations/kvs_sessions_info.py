@@ -19,9 +19,10 @@ from ..refusal import Refusal
 from ..run.operation import Caller, Result, operation
 from ..stores.clients.messages import AWAIT_THE_LOCK, advice, describe_lock_holders
 from ..stores.clients.pgbouncer import read_console
+from ..stores.clients.poolers import HostProbe
 from ..stores.clients.sessions import NODES, listed, sessions_of, strangers, with_spare_lists
 from ..stores.opening import open_store
-from ..stores.session_names import describe_sessions
+from ..stores.session_names import SessionName, describe_sessions
 
 HOST_LOOKS = {"type": "list", "elements": "dict", "default": []}
 KNOWN_CLIENTS = {"type": "list", "elements": "str", "default": []}
@@ -54,8 +55,8 @@ def kvs_sessions_info(
     caller: Caller,
     *,
     kvs: Result,
-    ignore_sessions: Sequence[Result] = (),
-    host_looks: Sequence[Result] = (),
+    ignore_sessions: Sequence[SessionName] = (),
+    host_looks: Sequence[HostProbe] = (),
     known_clients: Sequence[str] = (),
     wait: float = 0.0,
     seen_before: bool = False,

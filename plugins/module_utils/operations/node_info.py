@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from ansible.module_utils.basic import AnsibleModule
 
 from ..node.info import look
@@ -30,7 +32,7 @@ ARGUMENT_SPEC = {
 }
 
 
-def node_info(module: AnsibleModule, result: dict) -> None:
+def node_info(module: AnsibleModule, result: dict[str, Any]) -> None:
     parameters = module.params
     node = Node.from_parameters(parameters)
     files = parameters["library_paths"], parameters["required_files"]

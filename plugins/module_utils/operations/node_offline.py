@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import time
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
@@ -35,7 +36,7 @@ ARGUMENT_SPEC = {
 }
 
 
-def node_offline(module: AnsibleModule, result: dict) -> None:
+def node_offline(module: AnsibleModule, result: dict[str, Any]) -> None:
     began = time.monotonic()
     parameters = module.params
     store = None

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import time
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
@@ -35,7 +36,7 @@ ARGUMENT_SPEC = {
 }
 
 
-def node_online(module: AnsibleModule, result: dict) -> None:
+def node_online(module: AnsibleModule, result: dict[str, Any]) -> None:
     began = time.monotonic()
     parameters = module.params
     node, run = Node.from_parameters(parameters), run_of(parameters)
@@ -67,13 +68,13 @@ def node_online(module: AnsibleModule, result: dict) -> None:
             result[WARNINGS].append(f"{restarts.found} {ended} {PAUSE_IT}")
 
 
-def _change(node: Node, run: Run, parameters: dict, restarts: Restarts, effects: bool) -> bool:
+def _change(node: Node, run: Run, parameters: dict[str, Any], restarts: Restarts, effects: bool) -> bool:
     if parameters["state"] == "timelock":
         return switch_in(node, run, effects, parameters["looked_at"], restarts)
     return put_back(node, run, effects, parameters["state"] == "kept", restarts)
 
 
-def _start(node: Node, parameters: dict, began: float, result: dict, restarts: Restarts) -> None:
+def _start(node: Node, parameters: dict[str, Any], began: float, result: dict[str, Any], restarts: Restarts) -> None:
     endpoints = parameters["timelock_endpoints"] if parameters["state"] == "timelock" else []
     starting = Starting(node, endpoints, parameters["log_path"] or "", restarts, parameters["epoch"])
     is_down = starting.is_needed()

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import base64
 import binascii
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
@@ -30,7 +31,7 @@ ARGUMENT_SPEC = {
 }
 
 
-def node_stage(module: AnsibleModule, result: dict) -> None:
+def node_stage(module: AnsibleModule, result: dict[str, Any]) -> None:
     parameters = module.params
     try:
         content = base64.b64decode(parameters["content_b64"], validate=True)
@@ -43,16 +44,15 @@ def node_stage(module: AnsibleModule, result: dict) -> None:
         module.fail_json(msg="runtime_content_b64 needs runtime_path, which must differ from path.")
     if module.check_mode:
         require_current(node.install, run)
-        _stage(node, run, parameters, content, runtime_content, result, effects=False)
+        _stage(module, node, run, NewFiles(content, runtime_content), result)
         return
     with locked(node.install, module, result):
         obey(node.install, run)
-        _stage(node, run, parameters, content, runtime_content, result, effects=True)
+        _stage(module, node, run, NewFiles(content, runtime_content), result)
 
 
-def _stage(
-    node: Node, run: Run, parameters: dict, content: bytes, runtime_content: bytes | None, result: dict, effects: bool
-) -> None:
+def _stage(module: AnsibleModule, node: Node, run: Run, new: NewFiles, result: dict[str, Any]) -> None:
+    parameters, effects, (content, runtime_content) = module.params, not module.check_mode, new
     marker = hold.read_marker(node.install)
     belongs = None if runtime_content is None else disk.sha256(runtime_content)
     which = (parameters["embedded"], parameters["from_timelock"])
@@ -63,7 +63,7 @@ def _stage(
         runtime_about = staging.plan(node.runtime, run, runtime_content, expected, None, None, *which)
         todo.insert(0, (node.runtime, runtime_about, runtime_content))
     if effects and parameters["validate"]:
-        validate(node, marker, parameters["validate"], NewFiles(content, runtime_content))
+        validate(node, marker, parameters["validate"], new)
     for beside, note, data in todo:
         if not staging.is_staged(beside, note, data):
             if effects:

@@ -10,6 +10,7 @@ from typing import Any
 
 from ..run.operation import Caller, Result, operation
 from ..server import lock
+from ..stores.record import Holder
 
 ARGUMENT_SPEC = {
     "root": {"type": "path", "required": True},
@@ -30,12 +31,12 @@ def timelock_server_lock(caller: Caller, **params: Any) -> Result:
         raise ValueError(str(error)) from error
 
 
-def _changed(params: dict, check_mode: bool) -> bool:
+def _changed(params: Result, check_mode: bool) -> bool:
     root, run_id = params["root"], params["run_id"]
     if params["state"] == "held":
         lock.require(root, run_id)
         return False
     if params["state"] == "released":
         return lock.release(root, run_id, check_mode)
-    holder = {**(params["holder"] or {}), "run_id": run_id}
-    return lock.take(root, holder, params["take_over"], params["planned_epoch"], check_mode)
+    holder: Holder = params["holder"] or {}
+    return lock.take(root, {**holder, "run_id": run_id}, params["take_over"], params["planned_epoch"], check_mode)

@@ -12,18 +12,14 @@ from __future__ import annotations
 
 from typing import Any, Literal, Mapping, NamedTuple, Sequence, TypedDict
 
+from ..identity import Identity
+from ..stores.record import Fence, FlatRecord, Rehearsed
+
 NOTHING: Any = {}
 """The default of a field that is a dictionary."""
 
 PlanResult = Mapping[str, object]
 """A ServicePlan as a dictionary."""
-
-
-class Fence(TypedDict):
-    """The ``old`` login, which is shut out, and the ``new`` one in its place."""
-
-    old: str
-    new: str
 
 
 class Seen(TypedDict):
@@ -108,13 +104,13 @@ class ServicePlan(NamedTuple):
     """0.1.0: The bound that was kept when it was invalidated."""
     live: bool = False
     """0.1.0: Whether embedded nodes can use the bound."""
-    identity: dict[str, Any] = NOTHING
+    identity: Identity = NOTHING
     """0.1.0: What tells this store from every other."""
     corroboration: Sequence[dict[str, Any]] = ()
     """0.1.0: The other timestamps in the store."""
     trust: str | None = None
     """0.1.0: How the store's certificate is verified; None if no configuration says where the store is."""
-    record: dict[str, Any] | None = None
+    record: FlatRecord | None = None
     """0.1.0: The record of earlier runs."""
     resuming: bool = False
     """0.1.0: Whether an unfinished run is on record."""
@@ -132,7 +128,7 @@ class ServicePlan(NamedTuple):
     """0.2.0: Why the plan could not confirm that the running service writes to this store."""
     in_the_way: InTheWay = NOTHING
     """0.3.0: What must go before the nodes are stopped."""
-    rehearsed: dict[str, Any] | None = None
+    rehearsed: Rehearsed | None = None
     """0.3.0: The last rehearsal on record."""
     rollback_needs: Sequence[str] = ()
     """0.4.0: What an administrator must do so that the store's replication bears a rollback."""

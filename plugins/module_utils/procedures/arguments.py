@@ -7,16 +7,39 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
+from typing import Any, TypedDict
 
+from ..look import NodeLook
 from ..planning.checks.client_migration import AUTOMATED
 from ..planning.course import GO_BACK, MIGRATE, REHEARSE, RENAME, ROLLING
 from ..planning.node_state import NodeState
 from ..planning.nodes import HELD, Node
-from ..planning.service_plan import ServicePlan
+from ..planning.service_plan import PlanResult, ServicePlan
 from ..proofs import age
 from ..refusal import Refusal
-from ..stores.clients.poolers import GROUP as POOLERS
+from ..run.operation import Result
+from ..stores.clients.poolers import GROUP as POOLERS, HostProbe
 from ..stores.clients.sessions import HOSTS, STORE
+from .results import Intent, Lock
+
+Variables = Mapping[str, Any]
+"""The variables of a host, with what its tasks have registered."""
+
+
+class Settings(TypedDict, total=False):
+    """The keys of the role's ``timelock_settings`` that are read here. All of them are passed on to given.Known."""
+
+    service: str
+    nodes: list[str]
+    direction: str
+    way: str | None
+    view: Result
+    other_clients: list[str]
+    start_together: bool
+    session_wait: float
+    quiet_seconds: float
+    idle_seconds: float
+
 
 OF_COORDINATOR = {
     "lock": "timelock_lock",
@@ -34,12 +57,13 @@ OF_COORDINATOR = {
 """For each option of handover_step, the variable in which the role keeps it."""
 
 
-def registered_options(settings: Mapping, nodes: Sequence[Mapping], others: Iterable[Mapping]) -> dict:
+def registered_options(settings: Settings, nodes: Sequence[Variables], others: Iterable[Variables]) -> Result:
     """The options of handover_step, as the role has registered them. ``others`` are the wave's other nodes."""
     coordinator, known, results = nodes[0], known_so_far(settings, nodes), node_results(settings, nodes)
-    if ServicePlan.of(known["plan"]).in_the_way.get("sessions"):
+    plan = ServicePlan.of(known["plan"])
+    if plan.in_the_way.get("sessions"):
         known["logins_in_wave"] = _logins_in(known["kvs"].get("database"), others)
-    stops = dict(zip(ServicePlan.of(known["plan"]).nodes_to_stop, results["stopped"]))
+    stops = dict(zip(plan.nodes_to_stop, results["stopped"]))
     return {
         **{option: coordinator.get(variable) for option, variable in OF_COORDINATOR.items()},
         **results["all"],
@@ -49,26 +73,32 @@ def registered_options(settings: Mapping, nodes: Sequence[Mapping], others: Iter
     }
 
 
-def _logins_in(database: str | None, nodes: Iterable[Mapping]) -> list:
-    configs = (node.get("atlasdb_look", {}).get("config") or {} for node in nodes)
-    stores = ((one.get("login"), one.get("shared", {}).get("kvs", {})) for one in configs)
+def _logins_in(database: str | None, nodes: Iterable[Variables]) -> list[str | None]:
+    configs = (_look(node).get("config") or {} for node in nodes)
+    stores = ((one.get("login"), one["shared"]["kvs"] or {}) for one in configs if "shared" in one)
     return [login for login, kvs in stores if database and kvs.get("database") == database]
 
 
-def known_so_far(settings: Mapping, nodes: Sequence[Mapping]) -> dict:
+def _look(node: Variables) -> NodeLook:
+    look: NodeLook = node.get("atlasdb_look", {})
+    return look
+
+
+def known_so_far(settings: Settings, nodes: Sequence[Variables]) -> Result:
     """The service's ``settings``, and what its preparation has found out until now. Holds the store's password.
 
     ``nodes`` are the variables of its nodes, the coordinator's first. A service may fail at any point, and is then put
     back with what is known by then.
     """
     coordinator = nodes[0]
-    planned, lock = _plan(settings, coordinator), coordinator.get("timelock_lock", {})
-    if "document" in lock and lock["document"].get("sides") != (planned.get("record") or {}).get("sides"):
+    planned, locked = _plan(settings, coordinator), coordinator.get("timelock_lock", {})
+    lock = Lock.of(locked)
+    if "document" in locked and lock.document.get("sides") != (ServicePlan.of(planned).record or {}).get("sides"):
         # The run whose lock was taken over has gone on since the plan.
         planned = {**planned, "sides": {}, "accounted_for": []}
     plan = ServicePlan.of(planned)
-    probes = [node.get("atlasdb_look", {}) for node in nodes]
-    known = {
+    probes = [_look(node) for node in nodes]
+    known: Result = {
         **settings,
         "plan": planned,
         "namespace": plan.namespace,
@@ -78,37 +108,38 @@ def known_so_far(settings: Mapping, nodes: Sequence[Mapping]) -> dict:
         "has_stop_hook": any(facts.get("has_stop_hook") for facts in probes),
         "kvs": next((facts["kvs"] for facts in probes if facts.get("kvs")), {}),
         "obeyed_epoch": max((facts.get("probe", {}).get("epoch") or {}).get("epoch", 0) for facts in probes),
-        "epoch": lock.get("epoch", 0),
+        "epoch": lock.epoch,
         "idle": (coordinator.get("timelock_intent") or coordinator.get("timelock_given_up") or {}).get("idle"),
     }
-    if "epoch" in lock:
-        operator = f"{lock['holder']['user']}@{lock['holder']['host']}"
+    if "epoch" in locked:
+        operator = f"{lock.holder['user']}@{lock.holder['host']}"
         known["run"] = {"operator": operator, **{key: known[key] for key in ("run_id", "epoch", "playbook")}}
     staged = coordinator.get("timelock_staged", {})
     if "at" in staged and not staged.get("failed"):
-        seen = coordinator["timelock_intent"]["document"].get("sessions_seen", [])
+        seen = Intent.of(coordinator["timelock_intent"]).document.get("sessions_seen", [])
         stops = [node.get("atlasdb_offline", {}) for node in nodes]
         known.update(_session_rules(settings, plan, seen), down_since=staged["at"] + served_for(stops))
     return known
 
 
-def _is_fenced(settings: Mapping, plan: ServicePlan) -> bool:
+def _is_fenced(settings: Settings, plan: ServicePlan) -> bool:
     """Whether the old login is shut out by this run, or may have been by the one that it puts back."""
     if plan.todo == GO_BACK:
         return settings["direction"] == MIGRATE and (plan.record or {}).get("rehearsal") != ROLLING and bool(plan.fence)
     return plan.todo in (MIGRATE, REHEARSE) and plan.rehearsal != ROLLING and bool(plan.fence)
 
 
-def served_for(stops: Sequence[Mapping]) -> float:
+def served_for(stops: Sequence[Result]) -> float:
     """For how many seconds after they were told to stop all nodes still served. Only a workload tells that."""
     return min((stop.get("served_for") or 0.0 for stop in stops), default=0.0)
 
 
-def _plan(settings: Mapping, coordinator: Mapping) -> Mapping:
-    return coordinator.get("timelock_now", {}).get("services", {}).get(settings["service"], {})
+def _plan(settings: Settings, coordinator: Variables) -> PlanResult:
+    services: dict[str, PlanResult] = coordinator.get("timelock_now", {}).get("services", {})
+    return services.get(settings["service"], {})
 
 
-def _first_nodes(settings: Mapping, plan: ServicePlan) -> Sequence[str]:
+def _first_nodes(settings: Settings, plan: ServicePlan) -> Sequence[str]:
     """One node starts first, to try the new configuration. A client that migrates itself always starts alone.
 
     All start together in a rollback, and where a node has served so before: one that fails keeps no other down.
@@ -120,7 +151,7 @@ def _first_nodes(settings: Mapping, plan: ServicePlan) -> Sequence[str]:
     return plan.start_first or settings["nodes"][:1]
 
 
-def _session_rules(settings: Mapping, plan: ServicePlan, seen: Sequence[str]) -> dict:
+def _session_rules(settings: Settings, plan: ServicePlan, seen: Sequence[str]) -> Result:
     """What a probe of the store's sessions can prove, and how long to wait. ``seen`` are the nodes it showed before."""
     # Nodes that an earlier run has started have sessions again, which stay.
     may_serve = [node for node in plan.absent if plan.is_open and plan.sides.get(node) != HELD]
@@ -139,7 +170,7 @@ def _session_rules(settings: Mapping, plan: ServicePlan, seen: Sequence[str]) ->
     }
 
 
-def node_results(settings: Mapping, nodes: Sequence[Mapping]) -> dict:
+def node_results(settings: Settings, nodes: Sequence[Variables]) -> Result:
     """The results of each task of the role atlasdb, as lists in the order of the ``nodes``; see the filter's RETURN."""
     coordinator = nodes[0]
     plan = ServicePlan.of(_plan(settings, coordinator))
@@ -164,7 +195,7 @@ def node_results(settings: Mapping, nodes: Sequence[Mapping]) -> dict:
     }
 
 
-def _failed_hook(variables: Mapping) -> dict:
+def _failed_hook(variables: Variables) -> Result:
     """The result of a node that has not come to its stop, if its own tasks before the stop have failed."""
     failure = variables.get("timelock_failure")
     if not failure or failure["code"] != "unexpected":
@@ -172,7 +203,7 @@ def _failed_hook(variables: Mapping) -> dict:
     return Refusal("hook-failed", f"atlasdb_before_stop_tasks failed: {failure['msg'].rstrip('.')}.").result()
 
 
-def _serving_state(variables: Mapping) -> dict:
+def _serving_state(variables: Variables) -> Result:
     """Whether a node ``serves`` by its last probe between two turns, and its ``state``; or why that probe failed."""
     seen = variables.get("atlasdb_seen", {})
     if "process" not in seen:
@@ -191,29 +222,34 @@ _REGISTERED = {
 }
 
 
-def _results(nodes: Sequence[Mapping]) -> dict:
+def _results(nodes: Sequence[Variables]) -> Result:
     return {what: [node.get(variable, {}) for node in nodes] for what, variable in _REGISTERED.items()}
 
 
-def store_host_probes(settings: Mapping, nodes: Sequence[Mapping], hostvars: Mapping) -> list[dict]:
+def store_host_probes(
+    settings: Settings, nodes: Sequence[Variables], hostvars: Mapping[str, Variables]
+) -> list[HostProbe]:
     """What the ``nodes`` of a service have last seen on the hosts of its store."""
     probes = [node.get("timelock_host_looks", {}) for node in nodes] if settings["view"]["kind"] == HOSTS else []
     return host_looks(probes, hostvars)
 
 
-def host_looks(results: Iterable[Mapping], hostvars: Mapping) -> list[dict]:
+def host_looks(results: Iterable[Result], hostvars: Mapping[str, Variables]) -> list[HostProbe]:
     """The probes of hosts' sockets, from the registered results of tasks that loop over host names."""
     items = [item for result in results for item in result.get("results") or []]
     return [_host_probe(item, hostvars[item["item"]]) for item in items]
 
 
-def _host_probe(item: Mapping, variables: Mapping) -> dict:
+def _host_probe(item: Result, variables: Variables) -> HostProbe:
     host = item["item"]
     wrong = item.get("failed") or item.get("unreachable") or item.get("skipped")
-    seen = {} if wrong else {key: item[key] for key in ("sockets", "listening", "addresses", "taken")}
     why = str(item.get("found") or item.get("msg") or "no reason given").rstrip(".") if wrong else None
+    seen: HostProbe = {"host": host, "address": variables.get("ansible_host", host), "failed": why}
+    if not wrong:
+        for key in ("sockets", "listening", "addresses", "taken"):
+            seen[key] = item[key]
     if POOLERS in variables.get("group_names", []):
-        seen.update(pooler=True, servers=item.get("servers", []))
+        seen["pooler"], seen["servers"] = True, item.get("servers", [])
         if str(variables.get("ansible_connection")).rpartition(".")[2] == "local":
             seen["is_local"] = True
-    return {"host": host, "address": variables.get("ansible_host", host), "failed": why, **seen}
+    return seen

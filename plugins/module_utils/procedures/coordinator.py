@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any, Callable
 
+from ..identity import Identity
 from ..operations.handover_record import handover_record
 from ..operations.kvs_sessions_info import kvs_sessions_info
 from ..operations.timelock_info import timelock_info
@@ -19,8 +20,9 @@ from ..operations.timestamp_info import timestamp_info
 from ..run.journal import EFFECTS
 from ..run.operation import Call, Caller, Result, went_wrong
 from ..stores.interface import STORE_AWAY
+from ..stores.record import Document
 from .given import Given, Known
-from .results import SomeResult, StepResult
+from .results import Released, SomeResult, StepResult
 from .standing import prove_gone
 
 _FIRST_PAUSE_SECONDS, _LAST_PAUSE_SECONDS = 0.5, 2.0
@@ -126,9 +128,14 @@ def await_store(caller: Caller, known: Known, has_come: Callable[[Result], bool]
     return timestamp_info(caller, kvs=known.kvs)
 
 
-def update_record(caller: Caller, known: Known, state: str = "noted", **more: Any) -> Result:
-    """Update the service's record, and return it."""
-    return handover_record(caller, kvs=known.kvs, state=state, **lock_arguments(known), **more)
+def update_record(caller: Caller, known: Known, changes: Document, state: str = "noted", **more: Any) -> Result:
+    """Write ``changes`` into the service's record, and return it."""
+    return handover_record(caller, kvs=known.kvs, state=state, changes=changes, **lock_arguments(known), **more)
+
+
+def release(caller: Caller, known: Known, end: Document, kvs_identity: Identity | None = None) -> Released:
+    """Record how the run has ended, and release the lock. The store must be that of ``kvs_identity``, if given."""
+    return Released.of(update_record(caller, known, end, "released", kvs_identity=kvs_identity))
 
 
 def lock_arguments(known: Known) -> dict[str, Any]:

@@ -14,6 +14,8 @@ from ..planning.course import MIGRATE, REVERSE
 from ..planning.service_plan import NOTHING, ServicePlan
 from ..planning.starts import EMBEDDED, timelock_side
 from ..run.operation import Result
+from ..stores.clients.poolers import HostProbe
+from ..stores.session_names import SessionName
 from . import results
 
 
@@ -57,7 +59,7 @@ class Known(NamedTuple):
     steady_seconds: float = 0.0
     take_over: str | None = None
     accept_unproven: str | None = None
-    ignore_sessions: Sequence[Result] = ()
+    ignore_sessions: Sequence[SessionName] = ()
     other_clients: Sequence[str] = ()
     reverse_on_failure: bool = False
     first_nodes: Sequence[str] = ()
@@ -149,7 +151,7 @@ class Given(NamedTuple):
     started: Sequence[Result]
     put_back: Sequence[Result]
     sights: Sequence[Result]
-    host_looks: Sequence[Result]
+    host_looks: Sequence[HostProbe]
     # The results of earlier steps. arguments.py has the variable in which the role registers each.
     lock: results.Lock | None
     proved_idle: results.Idle | None

@@ -34,7 +34,7 @@ def quiet_stop(caller: Coordinator, given: Given) -> Idle:
     idle.nodes = _nodes_to_configure(given)
     # A rollback gives the nodes their files next. A rename does so after its read back.
     changes = leave_for_goal(given) if known.direction == REVERSE else sides_to_record(given)
-    update_record(caller, known, changes=changes)
+    update_record(caller, known, changes)
     idle.left = take_last_timestamp(caller, known, idle)
     idle.young = are_young(idle.proofs, known.max_proof_age)
     return idle

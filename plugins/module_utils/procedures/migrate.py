@@ -12,6 +12,7 @@ from ..operations.timestamp_invalidate import timestamp_invalidate
 from ..planning.checks.client_migration import AUTOMATED
 from ..planning.course import RENAME
 from ..run.operation import Result, went_wrong
+from ..stores.record import Document
 from .checks import migration as checks
 from .coordinator import (
     Coordinator,
@@ -19,6 +20,7 @@ from .coordinator import (
     lock_arguments,
     prove_alone,
     prove_offline,
+    release,
     seconds_down,
     update_record,
 )
@@ -37,8 +39,8 @@ def read(caller: Coordinator, given: Given) -> Bound:
     checks.require_within_limit(given.plan, seconds_down(known), known.window_limit)
     ts = checks.ts_of(given.plan, bound.store)
     bound.ts, bound.ts_above = str(ts), str(ts + 1)
-    changes = {"numbers": {"bound": bound.ts}, **sides_to_record(given)}
-    update_record(caller, known, kvs_identity=bound.store["identity"], changes=changes)
+    changes: Document = {"numbers": {"bound": bound.ts}, **sides_to_record(given)}
+    update_record(caller, known, changes, kvs_identity=bound.store["identity"])
     return bound
 
 
@@ -85,14 +87,14 @@ def read_back(caller: Coordinator, given: Given) -> HandedOver:
     found = caller.begin(HandedOver())
     handover = read_back_both(caller, given, found)
     # If a client was to migrate itself and has failed, the run has invalidated the store in its place.
-    changes = {"own_migration": False} if given.serving_first.next else {}
+    changes: Document = {"own_migration": False} if given.serving_first.next else {}
     found.nodes, found.handover = let_start(caller, given, changes), handover
     return found
 
 
-def let_start(caller: Coordinator, given: Given, changes: Result) -> list[str]:
+def let_start(caller: Coordinator, given: Given, changes: Document) -> list[str]:
     """Record that nodes may live at the goal from now on, with further ``changes``. Returns the first to start."""
-    update_record(caller, given.known, changes={**changes, **leave_for_goal(given, is_open=True)})
+    update_record(caller, given.known, {**changes, **leave_for_goal(given, is_open=True)})
     return starts_at_goal(given).now
 
 
@@ -150,11 +152,11 @@ def report(caller: Coordinator, given: Given) -> Released:
 def record_end(caller: Coordinator, given: Given, last: FirstStart | ReadBack) -> Released:
     """Record that the migration or rename is over, and release the lock. ``last`` has read store and TimeLock."""
     known = given.known
-    renamed = {"outcome": "renamed", "namespace": known.namespace}
-    migrated = {"outcome": "migrated", "own_migration": False, "repair": None}
-    end = {
+    renamed: Document = {"outcome": "renamed", "namespace": known.namespace}
+    migrated: Document = {"outcome": "migrated", "own_migration": False, "repair": None}
+    end: Document = {
         "unfinished": False,
         **(renamed if given.plan.todo == RENAME else migrated),
         "numbers": {"fresh": str(last.fresh_timestamp)},
     }
-    return Released.of(update_record(caller, known, "released", kvs_identity=last.store["identity"], changes=end))
+    return release(caller, known, end, last.store["identity"])

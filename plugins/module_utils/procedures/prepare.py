@@ -14,9 +14,9 @@ from ..planning.checks.client_migration import AUTOMATED
 from ..planning.course import GO_BACK, MIGRATE, NEW_LIST, RENAME, REVERSE
 from ..planning.service_plan import ServicePlan
 from ..refusal import Refusal
-from ..run.operation import Result
 from ..stores.clients.sessions import HOSTS
 from ..stores.interface import INVALIDATE, LET_IN, OPEN, RESTORE, SHUT_OUT
+from ..stores.record import Document
 from .checks.migration import require_planned, require_timelock_above
 from .checks.rollback import require_same_procedure
 from .coordinator import Coordinator, ask_timelock, update_record
@@ -33,7 +33,7 @@ def lock(caller: Coordinator, given: Given) -> Lock:
     require_planned(given.plan)
     _require_others_gone(caller, known)
     taken = update_record(
-        caller, known, "taken", take_over=known.take_over, obeyed_epoch=known.obeyed_epoch,
+        caller, known, {}, "taken", take_over=known.take_over, obeyed_epoch=known.obeyed_epoch,
         planned_epoch=(given.plan.record or {}).get("epoch", 0),
     )  # fmt: skip
     return Lock.of(taken)
@@ -76,8 +76,8 @@ def _require_sides_as_planned(given: Given) -> None:
 def _prepare_to_go_back(caller: Coordinator, given: Given, intent: Intent) -> None:
     """The intent on record stays that of the unfinished run. The namespace that a service is to stay on is checked."""
     known = given.known
-    changes = {} if known.direction == NEW_LIST else {"aborted": True, **sides_to_record(given)}
-    intent.document = update_record(caller, known, changes=changes)["document"]
+    changes: Document = {} if known.direction == NEW_LIST else {"aborted": True, **sides_to_record(given)}
+    intent.document = update_record(caller, known, changes)["document"]
     if known.direction in (REVERSE, RENAME):
         require_timelock_above(given.plan, ask_timelock(caller, known, known.left_namespace)["fresh_timestamp"])
 
@@ -89,7 +89,7 @@ def _prepare_outage(caller: Coordinator, given: Given, intent: Intent) -> None:
     """
     known, plan = given.known, given.plan
     sides = sides_to_record(given, (node for turn in plan.turns for node in turn), known.origin)
-    intent.document = update_record(caller, known, changes={**_intent(known), **sides})["document"]
+    intent.document = update_record(caller, known, {**_intent(known), **sides})["document"]
     if known.direction in (MIGRATE, REVERSE):
         _try_the_store(caller, known)
     if plan.rehearsal:
@@ -124,10 +124,10 @@ def _try_the_store(caller: Coordinator, known: Known) -> None:
     )  # fmt: skip
 
 
-def _intent(known: Known) -> Result:
+def _intent(known: Known) -> Document:
     """What the record says of a run that has begun."""
     plan = known.plan
-    claimed = {} if plan.rehearsal else {"namespace": known.left_namespace, "servers": known.timelock["servers"]}
+    claimed: Document = {"namespace": known.left_namespace, "servers": known.timelock["servers"]}
     return {
         "unfinished": True,
         "aborted": False,
@@ -144,10 +144,10 @@ def _intent(known: Known) -> Result:
         "rehearsal": plan.rehearsal,
         "rename_to": known.namespace if known.direction == RENAME else None,
         "renamed_from": plan.renamed_from,
-        "renames_back": plan.renames_back,
+        "renames_back": bool(plan.renames_back),
         "highest_issued": plan.highest_issued,
         "highest_proved": plan.highest_proved,
-        **claimed,
+        **(Document() if plan.rehearsal else claimed),
     }
 
 

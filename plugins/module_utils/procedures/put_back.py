@@ -9,7 +9,7 @@ from __future__ import annotations
 from ..planning.course import NEW_LIST, WAS_PUT_BACK
 from ..refusal import Refusal
 from .checks.migration import proofs_of_nodes
-from .coordinator import Coordinator, update_record
+from .coordinator import Coordinator, release, update_record
 from .failure.decision import PUT_BACK
 from .failure.messages import describe_left
 from .failure.steps import put_back
@@ -30,7 +30,7 @@ def go_back(caller: Coordinator, given: Given) -> Decision:
         why = describe_left(chosen.way, known.nodes, given.stopped, []).words
         raise Refusal("plan-stale", f"The service is not as it was planned: {why}.", "See what its status is now.")
     if known.direction != NEW_LIST:
-        update_record(caller, known, changes=sides_to_record(given, chosen.nodes, known.origin))
+        update_record(caller, known, sides_to_record(given, chosen.nodes, known.origin))
     return chosen
 
 
@@ -39,5 +39,6 @@ def back_report(caller: Coordinator, given: Given) -> Released:
     known = given.known
     with caller.as_part_of("go_back"):
         proofs_of_nodes(known.nodes, given.put_back)
-    end = {"new_list": None} if known.direction == NEW_LIST else {"unfinished": False, "outcome": WAS_PUT_BACK}
-    return Released.of(update_record(caller, known, "released", changes=end))
+    if known.direction == NEW_LIST:
+        return release(caller, known, {"new_list": None})
+    return release(caller, known, {"unfinished": False, "outcome": WAS_PUT_BACK})

@@ -13,9 +13,10 @@ from ..operations.timestamp_info import timestamp_info
 from ..planning.course import REHEARSED, ROLLING
 from ..refusal import Refusal
 from ..run.operation import Result
+from ..stores.record import Document
 from .arguments import served_for
 from .checks.migration import proofs_of_nodes
-from .coordinator import Coordinator, seconds_down, update_record
+from .coordinator import Coordinator, release, seconds_down
 from .failure.decision import PUT_BACK, decide_by_store, starts_at_origin
 from .given import Given
 from .results import Decision, Released
@@ -46,7 +47,7 @@ def rehearsal_report(caller: Coordinator, given: Given) -> Released:
         with caller.as_part_of("start_as_before"):
             proofs_of_nodes(known.nodes, given.put_back)
     _require_unchanged(known.nodes, given.put_back)
-    end: Result = {"unfinished": False, "outcome": REHEARSED, "rehearsal": None}
+    end: Document = {"unfinished": False, "outcome": REHEARSED, "rehearsal": None}
     if len(given.plan.nodes_to_stop) == len(known.nodes):
         end["rehearsed"] = {
             "at": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()),
@@ -55,7 +56,7 @@ def rehearsal_report(caller: Coordinator, given: Given) -> Released:
             # A migration does not try the hold.
             "outage_seconds": None if rolling else round(seconds_down(known) - _slowest(given.tried), 1),
         }
-    return Released.of(update_record(caller, known, "released", changes=end))
+    return release(caller, known, end)
 
 
 def _require_unchanged(nodes: Sequence[str], starts: Sequence[Result]) -> None:

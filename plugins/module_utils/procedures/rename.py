@@ -22,7 +22,7 @@ def rename_read(caller: Coordinator, given: Given) -> Bound:
     bound = caller.begin(Bound(store=timestamp_info(caller, kvs=known.kvs)))
     bound.left = take_last_timestamp(caller, known, given.idle)
     bound.ts, bound.proofs = str(rename_at(given.plan, highest_issued(known, bound.left))), given.idle.proofs
-    update_record(caller, known, changes={"numbers": {"fresh": bound.ts}})
+    update_record(caller, known, {"numbers": {"fresh": bound.ts}})
     return bound
 
 

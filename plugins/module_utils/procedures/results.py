@@ -10,6 +10,7 @@ from dataclasses import dataclass, field, fields
 from typing import TypeVar
 
 from ..run.operation import Result
+from ..stores.record import Document, Holder
 
 SomeResult = TypeVar("SomeResult", bound="StepResult")
 
@@ -38,13 +39,13 @@ class StepResult:
 @dataclass
 class Lock(StepResult):
     epoch: int = 0
-    holder: Result = field(default_factory=dict)
-    document: Result = field(default_factory=dict)
+    holder: Holder = field(default_factory=Holder)
+    document: Document = field(default_factory=Document)
 
 
 @dataclass
 class Intent(StepResult):
-    document: Result = field(default_factory=dict)
+    document: Document = field(default_factory=Document)
     parts: dict[str, Result] = field(default_factory=dict)
     idle: Result | None = None
 

@@ -10,9 +10,10 @@ from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_restore import timestamp_restore
 from ..proofs import require_offline
 from ..run.operation import Result
+from ..stores.record import Document, Numbers
 from .checks import rollback as checks
 from .checks.migration import are_young, proofs_of_nodes
-from .coordinator import Coordinator, await_store, update_record
+from .coordinator import Coordinator, await_store, release
 from .given import Given
 from .leave_namespace import ask_old_namespace, highest_issued, take_last_timestamp
 from .results import NodeProofs, Opened, Raised, Released, Restored
@@ -118,6 +119,6 @@ def reverse_open(caller: Coordinator, given: Given) -> Opened:
 
 def reverse_report(caller: Coordinator, given: Given) -> Released:
     """Record the end, and release the lock."""
-    numbers, identity = {"bound": given.raised.bound, "fresh": given.raised.given_out}, given.raised.store["identity"]
-    end = {"unfinished": False, "outcome": "reversed", "own_migration": False, "numbers": numbers}
-    return Released.of(update_record(caller, given.known, "released", kvs_identity=identity, changes=end))
+    numbers: Numbers = {"bound": given.raised.bound, "fresh": given.raised.given_out}
+    end: Document = {"unfinished": False, "outcome": "reversed", "own_migration": False, "numbers": numbers}
+    return release(caller, given.known, end, given.raised.store["identity"])

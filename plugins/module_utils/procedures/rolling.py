@@ -14,7 +14,7 @@ from ..refusal import Refusal
 from ..run.operation import Result
 from ..timelock.servers import in_order
 from .checks.migration import proofs_of_nodes, require_one_cluster, require_timelock_above
-from .coordinator import Coordinator, ask_timelock, update_record
+from .coordinator import Coordinator, ask_timelock, release, update_record
 from .given import Given
 from .results import Intent, Released, Turn
 
@@ -28,7 +28,7 @@ def prepare_list(caller: Coordinator, given: Given, intent: Intent) -> None:
     """
     known, servers = given.known, given.known.timelock["servers"]
     begun = servers if given.plan.todo == NEW_LIST else (given.plan.record or {}).get("new_list")
-    intent.document = update_record(caller, known, changes={"new_list": begun})["document"]
+    intent.document = update_record(caller, known, {"new_list": begun})["document"]
     fresh = ask_timelock(caller, known)
     require_timelock_above(given.plan, fresh["fresh_timestamp"])
     for node, used in given.plan.used_servers.items():
@@ -55,8 +55,7 @@ def list_report(caller: Coordinator, given: Given) -> Released:
     require_all_back(caller, given)
     servers, used = given.known.timelock["servers"], given.plan.used_servers.values()
     all_have_it = given.plan.todo == NEW_LIST or all(in_order(list(one)) == in_order(servers) for one in used)
-    end = {"servers": servers, "new_list": None} if all_have_it else {}
-    return Released.of(update_record(caller, given.known, "released", changes=end))
+    return release(caller, given.known, {"servers": servers, "new_list": None} if all_have_it else {})
 
 
 def _states_after(caller: Coordinator, given: Given, turns: Sequence[Sequence[str]]) -> Mapping[str, Result]:

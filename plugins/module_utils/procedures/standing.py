@@ -17,6 +17,7 @@ from ..planning.sides import NOT_WRITABLE
 from ..planning.starts import EMBEDDED, UNKNOWN, Standing, Starts, decide_starts
 from ..refusal import Refusal
 from ..run.operation import Result, went_wrong
+from ..stores.record import Document
 from .checks.migration import proofs_of_nodes, require_succeeded, why_failed
 from .given import Given, Known
 
@@ -127,7 +128,7 @@ def starts_at_goal(given: Given) -> Starts:
     return decide_starts(known.goal, standings(given), known.has_first_node, known.plan.quorum)
 
 
-def sides_to_record(given: Given, nodes: Iterable[str] = (), side: str = HELD, is_open: bool = False) -> Result:
+def sides_to_record(given: Given, nodes: Iterable[str] = (), side: str = HELD, is_open: bool = False) -> Document:
     """The change of the record that must be made before ``nodes`` get leave to start on ``side``.
 
     ``is_open`` says that all proofs for a start at the goal have been taken.
@@ -153,7 +154,7 @@ def _with_file_for_goal(known: Known) -> Sequence[str]:
     return [node for node in read if (node in (plan.embedded or ())) == (known.goal == EMBEDDED)]
 
 
-def leave_for_goal(given: Given, is_open: bool = False) -> Result:
+def leave_for_goal(given: Given, is_open: bool = False) -> Document:
     """The same, for every node that this run may come to give its new file."""
     nodes = [node for node in taking_part(given, given.known.nodes) if node not in given.plan.nodes_left_out]
     return sides_to_record(given, nodes, given.known.goal, is_open)

@@ -2,19 +2,24 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps of a handover: their titles, what the coordinator does in each, and their order in each procedure.
+"""The steps of a handover: what the coordinator does in them, and what they are called.
 
-The report, the progress output and handover_step use this table. A unit holds the role's task files to it.
+Their order and their titles stand in the role's task file of each procedure, and are read from there.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import NamedTuple
+from functools import lru_cache
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from ansible.module_utils.common.yaml import yaml_load
 
 from ..planning.checks.client_migration import AUTOMATED
 from ..planning.course import GO_BACK, MIGRATE, MOVES, NEW_LIST, REHEARSE, RENAME, REVERSE, ROLLING, START
-from ..planning.service_plan import ServicePlan, service_plans
+from ..planning.service_plan import PlanResult, ServicePlan, service_plans
+from ..run.operation import Result
 from . import (
     automated,
     fence,
@@ -43,9 +48,8 @@ class Task(NamedTuple):
 
 
 class Step(NamedTuple):
-    title: str
     short: str
-    """The title for narrow spaces."""
+    """What it is called in narrow spaces, and outside a procedure that has it."""
     tasks: tuple[Task, ...] = ()
     """The coordinator's tasks, except those that an earlier line of the table has."""
 
@@ -57,64 +61,46 @@ PUT_BACK = "put_back"
 """The point at which services with a failed step are put back, or left held."""
 
 STEPS = {
-    "prepare": Step(
-        "Prepare", "Prepare", (Task(prepare.lock, _RECORD), Task(prepare.prepare, _RECORD), Task(prepare.staged))
-    ),
-    "stop": Step("Hold, stop, prove offline", "Hold and stop", (Task(fence.gone), Task(fence.shut_out, _LOGIN))),
-    "read": Step("Read TS", "Read TS", (Task(migrate.read, _RECORD),)),
-    "fast_forward": Step("Fast-forward TimeLock to TS", "Fast-forward", (Task(migrate.fast_forward, _FORWARD),)),
-    "invalidate": Step("Invalidate the old timestamp service", "Invalidate", (Task(migrate.invalidate, _INVALIDATE),)),
-    "read_back": Step("Read back", "Read back", (Task(migrate.read_back, _RECORD),)),
-    "restart_first": Step(
-        "Configure, and restart one node", "Restart one", (Task(migrate.restart_first),)
-    ),
-    "own_migration": Step(
-        "Configure, restart one node, and see how it has migrated", "Own migration",
-        (Task(automated.let_migrate, _RECORD), Task(automated.migrated)),
-    ),
-    "restart_others": Step("Configure and restart the other nodes", "Restart others"),
-    "report": Step("Report", "Report", (Task(migrate.report, _RECORD),)),
+    "prepare": Step("Prepare", (Task(prepare.lock, _RECORD), Task(prepare.prepare, _RECORD), Task(prepare.staged))),
+    "stop": Step("Hold and stop", (Task(fence.gone), Task(fence.shut_out, _LOGIN))),
+    "read": Step("Read TS", (Task(migrate.read, _RECORD),)),
+    "fast_forward": Step("Fast-forward", (Task(migrate.fast_forward, _FORWARD),)),
+    "invalidate": Step("Invalidate", (Task(migrate.invalidate, _INVALIDATE),)),
+    "read_back": Step("Read back", (Task(migrate.read_back, _RECORD),)),
+    "restart_first": Step("Restart one", (Task(migrate.restart_first),)),
+    "own_migration": Step("Own migration", (Task(automated.let_migrate, _RECORD), Task(automated.migrated))),
+    "restart_others": Step("Restart others"),
+    "report": Step("Report", (Task(migrate.report, _RECORD),)),
 
-    "quiet_stop": Step("Hold, stop, prove offline", "Hold and stop", (Task(leave_namespace.quiet_stop, _RECORD),)),
-    "reverse_configure": Step("Configure for embedded timestamps", "Configure"),
+    "quiet_stop": Step("Hold and stop", (Task(leave_namespace.quiet_stop, _RECORD),)),
+    "reverse_configure": Step("Configure"),
     "reverse_restore": Step(
-        "Make the bound live, above TimeLock", "Restore",
+        "Restore",
         (Task(rollback.reverse_restore, _RESTORE), Task(rollback.reverse_raise, _RESTORE), Task(fence.let_in, _LOGIN)),
     ),
-    "reverse_start_first": Step("Start the nodes", "Start", (Task(rollback.reverse_start_first),)),
-    "reverse_start_others": Step(
-        "See that all nodes serve", "All serve", (Task(rollback.reverse_start_others),)
-    ),
+    "reverse_start_first": Step("Start", (Task(rollback.reverse_start_first),)),
+    "reverse_start_others": Step("All serve", (Task(rollback.reverse_start_others),)),
     "reverse_report": Step(
-        "Open the store, and report", "Open, report",
-        (Task(rollback.reverse_open, _RESTORE), Task(rollback.reverse_report, _RECORD)),
+        "Open, report", (Task(rollback.reverse_open, _RESTORE), Task(rollback.reverse_report, _RECORD))
     ),
 
-    "rename_read": Step(
-        "Take the last timestamp of the old namespace", "Read the last", (Task(rename.rename_read, _RECORD),)
-    ),
-    "rename_read_back": Step("Read back", "Read back", (Task(rename.rename_read_back, _RECORD),)),
-    "rename_report": Step("Report", "Report"),
+    "rename_read": Step("Read the last", (Task(rename.rename_read, _RECORD),)),
+    "rename_read_back": Step("Read back", (Task(rename.rename_read_back, _RECORD),)),
+    "rename_report": Step("Report"),
 
-    "node_by_node": Step("Restart one node after the other", "Node by node", (Task(rolling.turn),)),
-    "list_report": Step("Report", "Report", (Task(rolling.list_report, _RECORD),)),
-    "try_hold": Step("Try to start the held nodes", "Try the hold"),
-    "start_as_before": Step("Start the nodes as before", "Start as before", (Task(rehearsal.as_before),)),
-    "rehearsal_report": Step("Report", "Report", (Task(rehearsal.rehearsal_report, _RECORD),)),
-    "go_back": Step("Start the nodes as before", "Start as before", (Task(put_back.go_back, _RECORD),)),
-    "back_report": Step("Report", "Report", (Task(put_back.back_report, _RECORD),)),
+    "node_by_node": Step("Node by node", (Task(rolling.turn),)),
+    "list_report": Step("Report", (Task(rolling.list_report, _RECORD),)),
+    "try_hold": Step("Try the hold"),
+    "start_as_before": Step("Start as before", (Task(rehearsal.as_before),)),
+    "rehearsal_report": Step("Report", (Task(rehearsal.rehearsal_report, _RECORD),)),
+    "go_back": Step("Start as before", (Task(put_back.go_back, _RECORD),)),
+    "back_report": Step("Report", (Task(put_back.back_report, _RECORD),)),
 
-    "give_up": Step(
-        "Give up the start on TimeLock", "Give up",
-        (Task(failure.give_up, _INVALIDATE), Task(failure.unlock, _RECORD)),
-    ),
-    "prepare_back": Step("Prepare the rollback", "Prepare rollback"),
-    "steady": Step(
-        "See that the nodes stay up", "Stay up", (Task(first_wave.watch), Task(first_wave.steady))
-    ),
+    "give_up": Step("Give up", (Task(failure.give_up, _INVALIDATE), Task(failure.unlock, _RECORD))),
+    "prepare_back": Step("Prepare rollback"),
+    "steady": Step("Stay up", (Task(first_wave.watch), Task(first_wave.steady))),
     PUT_BACK: Step(
-        "Put back", "Put back",
-        (Task(failure.put_back, _RESTORE), Task(failure.let_back, _RECORD), Task(failure.leave, _RECORD)),
+        "Put back", (Task(failure.put_back, _RESTORE), Task(failure.let_back, _RECORD), Task(failure.leave, _RECORD))
     ),
 }  # fmt: skip
 """The steps by the name that the journal has for them."""
@@ -131,44 +117,36 @@ AUTOMATIC_ROLLBACK = "turn back"
 RENAME_BACK = "rename back"
 """The rename to the old namespace that a rename takes by itself, if its first node does not come to serve."""
 
-ROLLBACK_STEPS = (
-    "reverse_configure",
-    "reverse_restore",
-    "reverse_start_first",
-    "reverse_start_others",
-    "reverse_report",
-)
-
 PROCEDURES = {
-    MIGRATE: (
-        "prepare", "stop", "read", "fast_forward", "invalidate", PUT_BACK, "read_back", "restart_first",
-        "restart_others", "report",
-    ),
-    AUTOMATED: ("prepare", "stop", "read", "fast_forward", PUT_BACK, "own_migration", "restart_others", "report"),
-    REVERSE: ("prepare", "quiet_stop", PUT_BACK, *ROLLBACK_STEPS),
-    AUTOMATIC_ROLLBACK: ("give_up", "prepare_back", "quiet_stop", *ROLLBACK_STEPS),
-    RENAME: (
-        "prepare", "quiet_stop", "rename_read", "fast_forward", "rename_read_back", PUT_BACK, "restart_first",
-        "restart_others", "rename_report",
-    ),
-    RENAME_BACK: (
-        "give_up", "prepare_back", "quiet_stop", "rename_read", "fast_forward", "rename_read_back", "restart_first",
-        "rename_report",
-    ),
-    NEW_LIST: ("prepare", "node_by_node", "list_report"),
-    REHEARSE: ("prepare", "stop", "read", "try_hold", "start_as_before", "rehearsal_report"),
-    ROLLING: ("prepare", "node_by_node", "rehearsal_report"),
-    GO_BACK: ("prepare", "quiet_stop", "go_back", "back_report"),
-}  # fmt: skip
-"""The steps of each procedure. A service that has failed is put back at the end, and where a procedure has PUT_BACK."""
+    MIGRATE: "migrate",
+    AUTOMATED: "automated",
+    REVERSE: "reverse",
+    AUTOMATIC_ROLLBACK: "rollback/automatic",
+    RENAME: "rename",
+    RENAME_BACK: "rollback/rename_back",
+    NEW_LIST: "new_list",
+    REHEARSE: "rehearse",
+    ROLLING: "rolling",
+    GO_BACK: "abort",
+}
+"""The task file of each procedure."""
+
+_ROLE = Path(__file__).parents[3] / "roles/timelock/tasks"
 
 
-def steps_of(procedure: str) -> list:
-    """The steps of ``procedure``, without PUT_BACK."""
-    return [step for step in PROCEDURES[procedure] if step != PUT_BACK]
+@lru_cache(maxsize=None)
+def _includes(procedure: str) -> dict[str, Mapping[str, Any]]:
+    """The task that begins each step of ``procedure``, in order. Its name is the title, such as (3/9) Read TS."""
+    tasks = yaml_load((_ROLE / f"{PROCEDURES[procedure]}.yml").read_text(encoding="utf-8"))
+    return {task["vars"]["timelock_step"]: task for task in tasks if task["name"].startswith("(")}
 
 
-def procedures_by_service(services: Mapping[str, Mapping], repair: bool) -> dict[str, str]:
+def steps_of(procedure: str) -> list[str]:
+    """The steps of ``procedure`` in their order, without PUT_BACK."""
+    return list(_includes(procedure))
+
+
+def procedures_by_service(services: Mapping[str, PlanResult], repair: bool) -> dict[str, str]:
     """The procedure of each service that its plan moves. A ``repair`` is never left to the client."""
     return {
         name: _procedure_to_take(plan, repair) for name, plan in service_plans(services).items() if plan.todo in MOVES
@@ -183,7 +161,7 @@ def _procedure_to_take(plan: ServicePlan, repair: bool) -> str:
     return procedure_taken(plan.todo, [])
 
 
-def procedure_taken(todo: str, reached: list) -> str:
+def procedure_taken(todo: str, reached: list[str]) -> str:
     """The procedure that a service took, from its plan's ``todo`` and the steps that it ``reached``."""
     if todo == REHEARSE and "node_by_node" in reached:
         return ROLLING
@@ -202,29 +180,15 @@ def playbook_of_run(direction: str, rehearsing: bool, repair: bool) -> str:
 
 def title(step: str, procedure: str = MIGRATE) -> str:
     """The title of a step, with its number in that procedure."""
-    steps = steps_of(procedure)
-    if step not in steps:
-        return SHORT.get(step, step)
-    return f"{steps.index(step) + 1}/{len(steps)} {STEPS[step].title}"
+    include = _includes(procedure).get(step)
+    return include["name"][1:].replace(")", "", 1) if include else SHORT.get(step, step)
 
 
-_OF_THE_COORDINATOR = (
-    "read", "fast_forward", "restart_first", "report", "reverse_restore", "reverse_report", "rename_read",
-    "rename_report", "list_report", "rehearsal_report", "back_report",
-)  # fmt: skip
-
-
-_FILES = {
-    NEW_LIST: "new_list",
-    GO_BACK: "abort",
-    AUTOMATIC_ROLLBACK: "rollback/automatic",
-    RENAME_BACK: "rollback/rename_back",
-}
-
-
-def steps_for_role(procedure: str) -> dict:
-    """The task file of ``procedure`` as the one of its ``files``, its steps ``by_all`` nodes, and their ``titles``."""
-    steps = steps_of(procedure)
-    titles = {step: f"({number}/{len(steps)}) {STEPS[step].title}" for number, step in enumerate(steps, 1)}
-    by_all = [step for step in steps if step not in _OF_THE_COORDINATOR]
-    return {"files": [_FILES.get(procedure, procedure)], "by_all": by_all, "titles": titles}
+def steps_for_role(procedure: str) -> Result:
+    """The result of the filter handover_steps."""
+    includes = _includes(procedure)
+    return {
+        "files": [PROCEDURES[procedure]],
+        "by_all": [step for step, include in includes.items() if "run_once" not in include],
+        "titles": {step: include["name"] for step, include in includes.items()},
+    }

@@ -13,6 +13,7 @@ from collections.abc import Iterator
 
 from .. import sizes
 from ..planning.outputs.document import FORMAT, REPORT
+from ..run.operation import Result
 
 _BEGINNING = 1 << 20
 """Within so many bytes a journal names its run, and a report its format. No more is read of any other file."""
@@ -32,7 +33,7 @@ def without_report(folder: str) -> list[str]:
     return [path for name, path in found if name not in reported and _says(path, "run", name)]
 
 
-def reports(folder: str) -> Iterator[dict]:
+def reports(folder: str) -> Iterator[Result]:
     """The reports that can be read, the newest first."""
     for _name, path in _named(folder, ".json"):
         found = None

@@ -15,6 +15,7 @@ from ..planning.checks.reach_checks import is_of_reach
 from ..planning.outputs.document import REPORT, document
 from ..planning.outputs.verdict import FAILED
 from ..run import journal
+from ..run.journal_line import Line
 from . import folder
 from .history import history
 from .outcome import ends_of
@@ -68,7 +69,7 @@ def report_of(params: dict, made: str, by: dict) -> dict:
     return {**document(REPORT, plan, made, by, ends), **told}
 
 
-def _as_tried(service: dict, lines: list) -> dict:
+def _as_tried(service: dict, lines: list[Line]) -> dict:
     """The plan of a ``service``, with what its step 1 has found of the way to TimeLock."""
     again = [line["plan"]["services"] for line in lines if "plan" in line and line["step"] == "prepare"]
     if not again:

@@ -15,12 +15,12 @@ from ..planning.service_plan import ServicePlan
 from ..procedures.table import PUT_BACK
 from ..run import journal
 from ..run.holder import YOUNG_SECONDS, holder_gone
+from ..run.journal_line import Line
+from ..run.operation import Result
 from .outcome import ended, left_down
 
-_SETTINGS = ("playbook", "server_version", "validate_certs")
 
-
-def is_over(lines: list) -> bool:
+def is_over(lines: list[Line]) -> bool:
     """Whether a run has ended: its process is gone, or it has written nothing for a long time.
 
     Services that move side by side have a process each.
@@ -32,7 +32,7 @@ def is_over(lines: list) -> bool:
     return (bool(holders) and all(map(holder_gone, holders))) or silent > YOUNG_SECONDS
 
 
-def report_input_from_journal(lines: list, terminal: Terminal | None = None) -> dict | None:
+def report_input_from_journal(lines: list[Line], terminal: Terminal | None = None) -> Result | None:
     """The run's ``plan``, ``verdict`` and settings for ``handover_report``, when it ``ended``, and its user in ``of``.
 
     The result covers the services that the run had begun. It is None if the ``lines`` have no plan, because the run
@@ -46,7 +46,7 @@ def report_input_from_journal(lines: list, terminal: Terminal | None = None) -> 
     plan = {**last["plan"], "run_id": last["run"], "services": services}
     down = left_down(lines)
     voices = {name: _recorded(lines, service, down.get(name)) for name, service in services.items()}
-    settings = {key: last[key] for key in _SETTINGS}
+    settings = {key: last[key] for key in journal.SETTINGS}
     ended_at = {"ended": lines[-1]["time"], "of": last["by"]}
     terminal = terminal or Terminal()
     told = verdict(plan, voices, {}, False, None, terminal)
@@ -56,7 +56,7 @@ def report_input_from_journal(lines: list, terminal: Terminal | None = None) -> 
     return {"plan": plan, "verdict": told, **settings, **ended_at}
 
 
-def _recorded(lines: list, service: dict, down: dict | None) -> dict:
+def _recorded(lines: list[Line], service: Result, down: Result | None) -> Result:
     """What the service's coordinator would have said at the end."""
     own = [line for line in lines if line["service"] == service["service"]]
     if ended(own, service).get("outcome", FAILED) != FAILED:
@@ -77,5 +77,5 @@ def _recorded(lines: list, service: dict, down: dict | None) -> dict:
     }
 
 
-def _accepted(lines: list) -> str | None:
+def _accepted(lines: list[Line]) -> str | None:
     return next((line["accepted_unproven"] for line in lines if line.get("accepted_unproven")), None)

@@ -10,12 +10,14 @@ import contextlib
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
-from typing import NamedTuple
+from typing import NamedTuple, TypedDict
 
 from ..planning.grouping import grouped
+from ..planning.service_plan import ServicePlan
 from ..procedures.table import PUT_BACK, STOPS, procedure_taken, steps_of
 from ..proofs import SERVING
 from ..run import journal
+from ..run.journal_line import Line
 from . import folder
 
 DONE = (journal.CHANGED, journal.UNCHANGED)
@@ -31,23 +33,23 @@ class Change(NamedTuple):
     node: str
     is_stop: bool
     time: str
-    line: dict
+    line: Line
 
 
 class Part(NamedTuple):
     """What one run has of a service: the ``plan`` that it found, and its ``lines`` of the journal."""
 
-    plan: dict
-    lines: list
+    plan: ServicePlan
+    lines: list[Line]
 
     @property
     def steps(self) -> list[str]:
-        return steps_of(procedure_taken(self.plan["todo"], [line["step"] for line in self.lines]))
+        return steps_of(procedure_taken(self.plan.todo, [line["step"] for line in self.lines]))
 
     @property
     def finds_nodes_down(self) -> bool:
         """Whether an earlier run has left a node down."""
-        return began_earlier(self.lines) or (self.plan["resuming"] and not all(self.plan["up"].values()))
+        return began_earlier(self.lines) or (self.plan.resuming and not all(self.plan.up.values()))
 
     @property
     def changes(self) -> list[Change]:
@@ -58,12 +60,12 @@ class Part(NamedTuple):
     @property
     def outage_steps(self) -> tuple[str, ...]:
         """The steps whose stops leave no node that serves. While nodes take turns others serve, but for an election."""
-        if any(is_up and node not in self.plan["nodes_to_stop"] for node, is_up in self.plan["up"].items()):
+        if any(is_up and node not in self.plan.nodes_to_stop for node, is_up in self.plan.up.items()):
             return ()
-        return (*STOPS, "node_by_node") if len(self.plan["nodes"]) == 1 else STOPS
+        return (*STOPS, "node_by_node") if len(self.plan.nodes) == 1 else STOPS
 
 
-def _changes(lines: list) -> Iterator[Change]:
+def _changes(lines: list[Line]) -> Iterator[Change]:
     """What one node's ``lines`` tell. A call has a line at its beginning and at its end.
 
     One that leaves its work to the background has no end, and a second call waits for that work, maybe much later.
@@ -85,7 +87,7 @@ def _changes(lines: list) -> Iterator[Change]:
         yield Change(lines[-1]["node"], True, begun[0], lines[-1])
 
 
-def has_come_up(line: dict) -> bool:
+def has_come_up(line: Line) -> bool:
     """Whether a line shows that its node serves, or was put back."""
     done = line.get("effect") == _START and line["came"] in DONE
     return done and (SERVING in proofs_of(line) or line["step"] == PUT_BACK)
@@ -108,14 +110,14 @@ class Outage:
     down: set[str] = field(default_factory=set)
     gone: set[str] = field(default_factory=set)
 
-    def fits(self, plan: Mapping) -> bool:
+    def fits(self, plan: ServicePlan) -> bool:
         """Whether the next run finds the nodes as the journals say. Nobody knows when a hand changed them."""
-        up = {node for node, is_up in plan["up"].items() if is_up}
+        up = {node for node, is_up in plan.up.items() if is_up}
         return not up & self.gone and bool(up or self.since)
 
     def follow(self, part: Part) -> None:
         changes, steps = part.changes, part.outage_steps
-        end = _first_timestamp(changes, len(part.plan["nodes"]))
+        end = _first_timestamp(changes, len(part.plan.nodes))
         for change in changes:
             if not change.is_stop:
                 self.down.discard(change.node)
@@ -147,18 +149,23 @@ def _first_timestamp(changes: list[Change], nodes: int) -> Change | None:
     return starts[:needed][-1] if starts else None
 
 
-def node_times(parts: Iterable[Part]) -> dict[str, dict]:
-    """For each node that the ``parts`` have stopped or started: ``stopped_at``, ``serving_at``, and the ``seconds``.
+class NodeTime(TypedDict):
+    """``stopped_at`` is None if a node was down before, and ``serving_at`` if it is not known to serve again."""
 
-    ``stopped_at`` is None if it was down before them, and ``serving_at`` if it is not known to serve again.
-    """
+    stopped_at: str | None
+    serving_at: str | None
+    seconds: float | None
+
+
+def node_times(parts: Iterable[Part]) -> dict[str, NodeTime]:
+    """The time down of each node that the ``parts`` have stopped or started."""
     stopped: dict[str, str | None] = {}
     serving: dict[str, str] = {}
     for part in parts:
         for node, is_stop, time, line in part.changes:
             is_start = not is_stop and SERVING in proofs_of(line)
             if is_stop or (is_start and line.get("started", True)):
-                stopped.setdefault(node, time if is_stop and part.plan["up"].get(node) else None)
+                stopped.setdefault(node, time if is_stop and part.plan.up.get(node) else None)
             if is_stop:
                 serving.pop(node, None)
             elif is_start and node in stopped:
@@ -166,7 +173,7 @@ def node_times(parts: Iterable[Part]) -> dict[str, dict]:
     return {node: _node_time(began, serving.get(node)) for node, began in stopped.items()}
 
 
-def _node_time(began: str | None, ended: str | None) -> dict:
+def _node_time(began: str | None, ended: str | None) -> NodeTime:
     seconds = seconds_between(began, ended) if began and ended else None
     return {"stopped_at": began, "serving_at": ended, "seconds": seconds}
 
@@ -206,23 +213,23 @@ def earlier_parts(directory: str, resumed: Mapping[str, Part]) -> dict[str, list
 
 
 def _epoch_before(part: Part) -> int | None:
-    return (part.plan["record"] or {}).get("epoch")
+    return (part.plan.record or {}).get("epoch")
 
 
-def _with_lock(lines: list, service: str, epoch: int | None) -> Part | None:
+def _with_lock(lines: list[Line], service: str, epoch: int | None) -> Part | None:
     """The part of the run with these ``lines``, if it had the lock at ``epoch``."""
     record = journal.EFFECTS["handover_record"]
     epochs = [line.get("epoch") for line in lines if line.get("effect") == record and line["came"] in DONE]
     return part_in(lines, service) if epochs and epoch in epochs else None
 
 
-def part_in(lines: list, service: str) -> Part | None:
+def part_in(lines: list[Line], service: str) -> Part | None:
     """The part that a run's ``lines`` of ``service`` make. None if they have no plan, as those of release 0.1.0."""
     plans = (line["plan"]["services"].get(service) for line in lines if "plan" in line)
-    return next((Part(plan, lines) for plan in plans if plan), None)
+    return next((Part(ServicePlan.of(plan), lines) for plan in plans if plan), None)
 
 
-def began_earlier(effects: list) -> bool:
+def began_earlier(effects: list[Line]) -> bool:
     """Whether the service's outage began before this run, because a node was already held and stopped.
 
     A run may look at a node more than once, so only the first probe counts.
@@ -232,7 +239,7 @@ def began_earlier(effects: list) -> bool:
     return journal.UNCHANGED in {one["node"]: one["came"] for one in reversed(stops)}.values()
 
 
-def proofs_of(line: dict) -> list[str]:
+def proofs_of(line: Line) -> list[str]:
     """The kinds of proof in a line of the journal."""
     return [proof["kind"] for proof in line.get("proofs") or []]
 

@@ -10,8 +10,10 @@ from collections.abc import Mapping, Sequence
 
 from ..bound import ACTIVE
 from ..planning.outputs.verdict import DONE as OUTCOME_OF, FAILED, MIGRATED, as_text
+from ..planning.service_plan import ServicePlan
 from ..procedures.table import PUT_BACK
 from ..run import journal
+from ..run.journal_line import Line
 from .outage import (
     DONE,
     Part,
@@ -25,12 +27,12 @@ from .outage import (
 )
 
 
-def ends_of(lines: Mapping, services: Mapping, directory: str) -> dict:
+def ends_of(lines: Mapping[str, list[Line]], services: Mapping, directory: str) -> dict:
     """``ended`` and ``node_times`` for each of the planned ``services``, from a run's ``lines`` by service.
 
     The outage of a resumed run began in an earlier one, whose journal is looked for in ``directory``.
     """
-    begun = {name: Part(plan, lines[name]) for name, plan in services.items() if lines[name]}
+    begun = {name: Part(ServicePlan.of(plan), lines[name]) for name, plan in services.items() if lines[name]}
     earlier = earlier_parts(directory, begun)
     ends = {name: ended(lines[name], plan, earlier.get(name, ())) for name, plan in services.items()}
     for name, part in begun.items():
@@ -38,7 +40,7 @@ def ends_of(lines: Mapping, services: Mapping, directory: str) -> dict:
     return ends
 
 
-def ended(lines: list, plan: dict, earlier: Sequence[Part] = ()) -> dict:
+def ended(lines: list[Line], plan: dict, earlier: Sequence[Part] = ()) -> dict:
     """``outcome``, ``ts``, ``fresh_before_start``, ``outage_seconds``, ``window_seconds`` and ``down_since``, as far as
     ``lines`` and the ``earlier`` runs tell.
 
@@ -50,7 +52,7 @@ def ended(lines: list, plan: dict, earlier: Sequence[Part] = ()) -> dict:
     effects = [line for line in own if "effect" in line]
     if not effects:
         return {}
-    part = Part(plan, own)
+    part = Part(ServicePlan.of(plan), own)
     last = part.steps[-1]
     well = _at(own, last, "handover_record", DONE)
     failed = effects[-1]["came"] not in DONE or any(line["step"] == PUT_BACK for line in effects)
@@ -70,7 +72,7 @@ def ended(lines: list, plan: dict, earlier: Sequence[Part] = ()) -> dict:
     return {key: value for key, value in told.items() if value is not None}
 
 
-def left_down(lines: list) -> dict:
+def left_down(lines: list[Line]) -> dict:
     """The nodes that a run without a verdict has left down or held, by service.
 
     ``since`` is when they went down, or None if that was before this run.
@@ -90,12 +92,12 @@ def left_down(lines: list) -> dict:
     }
 
 
-def _found_down(lines: list, service: str) -> bool:
+def _found_down(lines: list[Line], service: str) -> bool:
     part = part_in(lines, service)
     return part.finds_nodes_down if part else began_earlier(lines)
 
 
-def _at(lines: list, step: str, module: str, came: tuple) -> list:
+def _at(lines: list[Line], step: str, module: str, came: tuple) -> list:
     """The times, in order, at which the effect of ``module`` in ``step`` had an outcome in ``came``."""
     effect = journal.EFFECTS[module]
     return [
@@ -103,6 +105,6 @@ def _at(lines: list, step: str, module: str, came: tuple) -> list:
     ]
 
 
-def _seen(lines: list, step: str, look: str) -> dict | None:
+def _seen(lines: list[Line], step: str, look: str) -> Line | None:
     found = [line for line in lines if (line["step"], line.get("look"), line["came"]) == (step, look, journal.SEEN)]
     return found[-1] if found else None

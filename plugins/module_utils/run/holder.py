@@ -15,9 +15,11 @@ import socket
 import time
 from calendar import timegm
 from multiprocessing import parent_process
+from typing import Literal
 
 from ..proofs import boot_id
 from ..refusal import Refusal
+from ..stores.record import Holder
 from .life_sign import has_ceased, is_kept
 
 
@@ -59,7 +61,7 @@ def _pid_namespace() -> str | None:
         return None
 
 
-def holder_of(run_id: str, pid: int) -> dict:
+def holder_of(run_id: str, pid: int) -> Holder:
     """The record's holder entry for the run ``run_id``, whose controller process is ``pid`` on this machine."""
     return {
         "run_id": run_id,
@@ -73,7 +75,7 @@ def holder_of(run_id: str, pid: int) -> dict:
     }
 
 
-def holder_of_worker(run_id: str) -> dict:
+def holder_of_worker(run_id: str) -> Holder:
     """The holder entry for the run ``run_id``, whose controller process has forked this worker.
 
     Raises Refusal ``operator-lock-lost`` if the controller has ended: the new parent process is not part of the run.
@@ -88,7 +90,7 @@ def holder_of_worker(run_id: str) -> dict:
     return holder
 
 
-def is_young(holder: dict) -> bool:
+def is_young(holder: Holder) -> bool:
     """Whether ``holder`` took the lock within the last YOUNG_SECONDS, by the clocks of its controller and this one."""
     try:
         since = timegm(time.strptime(holder["since"], _SINCE))
@@ -97,18 +99,18 @@ def is_young(holder: dict) -> bool:
     return time.time() - since < YOUNG_SECONDS
 
 
-def _runs_here(holder: dict) -> bool:
+def _runs_here(holder: Holder) -> bool:
     here = holder_of("", os.getpid())
     is_here = all(here[place] and holder.get(place) == here[place] for place in ("boot_id", "pid_namespace"))
     return is_here and bool(holder.get("start")) and _start_of(int(holder["pid"])) == holder["start"]
 
 
-def holder_lives(holder: dict) -> bool:
+def holder_lives(holder: Holder) -> bool:
     """Whether the process of ``holder`` runs here, or a process of its run keeps its life sign. False in any doubt."""
     return _runs_here(holder) or is_kept(holder.get("life_sign"))
 
 
-def refuse_suspended(holder: dict, found: str) -> Refusal | None:
+def refuse_suspended(holder: Holder, found: str) -> Refusal | None:
     """The refusal that has ``found`` the lock held, if its ``holder`` is a suspended process of this machine."""
     if not _runs_here(holder) or _stat_of(int(holder["pid"]))[:1] != ["T"]:
         return None
@@ -119,14 +121,14 @@ def refuse_suspended(holder: dict, found: str) -> Refusal | None:
     )
 
 
-def holder_gone(holder: dict) -> bool:
+def holder_gone(holder: Holder) -> bool:
     """Whether ``holder`` was a run of this user on this boot of this machine, and its process does not run any more.
 
     The life sign tells whether a run in another container is gone. The answer is False in any doubt.
     """
     here = holder_of("", os.getpid())
 
-    def shares(*places: str) -> bool:
+    def shares(*places: Literal["user", "boot_id", "host", "pid_namespace"]) -> bool:
         return all(holder.get(place) and holder[place] == here[place] for place in places)
 
     if not shares("user", "boot_id"):

@@ -18,10 +18,13 @@ import time
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from datetime import datetime, timezone
+from typing import Final
 
 from .. import sizes
+from ..stores.record import Effect
 from ..stores.session_names import describe_sessions
 from .holder import user_name
+from .journal_line import Line, LoggedProof, Who
 from .operation import went_wrong
 
 EFFECTS = {
@@ -52,60 +55,72 @@ REFUSED = "refused"
 UNKNOWN = "unknown"
 """The outcomes of an effect. UNKNOWN is no answer, or a failure without a code, so anything may have happened."""
 
-_TOLD = (
+_TOLD: Final = (
     "code", "found", "before", "after", "epoch", "holder", "fresh_timestamp", "started", "ended", "accepted_unproven",
     "standbys", "seconds", "served_for", "still_serves",
 )  # fmt: skip
-_TOLD_OF_A_LOOK = (
+_TOLD_OF_A_LOOK: Final = (
     "code", "found", "state", "store", "bound", "backup", "corroboration", "fresh_timestamp", "leader", "unseen",
     "standbys",
 )  # fmt: skip
-_TOLD_OF_A_PROOF = ("kind", "node", "seen_before", "detail", "fresh_timestamp", "listening", "health", "timelock")
+_TOLD_OF_A_PROOF: Final = (
+    "kind", "node", "seen_before", "detail", "fresh_timestamp", "listening", "health", "timelock",
+)  # fmt: skip
 
 _NOT_TOLD_OF_A_PLAN = ("table", "diff_lines", "changed", "boot_id", "invocation")
 
+SETTINGS: Final = ("playbook", "server_version", "validate_certs")
+
 _TURN_SECONDS = 2.0
 
-_SHORT = ("time", "step", "node", "effect", "came", "code")
+_SHORT: Final = ("time", "step", "node", "effect", "came", "code")
 
 _OF_EVERY_LINE = ("time", "service", "step", "came")
 
 
-def entry(effect: str, who: dict, result: dict | None = None) -> dict:
-    """A journal line for the start of ``effect``, or for its ``result``. ``who`` has run, service, node and step."""
-    line = {**_line(who), "effect": effect, "came": BEGUN if result is None else _end(result)}
+def entry(effect: str, who: Who, result: dict | None = None) -> Line:
+    """A journal line for the start of ``effect``, or for its ``result``."""
+    line: Line = {**_line(who), "effect": effect, "came": BEGUN if result is None else _end(result)}
     if result is None:
         return line
-    told = {key: result[key] for key in _TOLD if result.get(key) is not None}
+    for key in _TOLD:
+        if result.get(key) is not None:
+            line[key] = result[key]
     diff, seen = result.get("diff"), result.get("seen")
     if isinstance(diff, dict) and isinstance(diff.get("after"), dict):
-        told["after"] = diff["after"]
+        line["after"] = diff["after"]
     if isinstance(seen, dict):
-        told["before"] = {**{key: seen.get(key) for key in ("listening", "connected")}, "pids": _pids(seen)}
+        line["before"] = {"listening": seen.get("listening"), "connected": seen.get("connected"), "pids": _pids(seen)}
     if warnings := [one for one in result.get("warnings") or () if isinstance(one, str)]:
-        told["warnings"] = warnings
-    return {**line, **told, **_proofs(result)}
+        line["warnings"] = warnings
+    return _with_proofs(line, result)
 
 
-def look_entry(look: str, who: dict, result: dict, seconds: float) -> dict:
+def look_entry(look: str, who: Who, result: dict, seconds: float) -> Line:
     """A journal line for a ``look`` that took ``seconds``: what it saw, or why it failed."""
     seen = (result.get("services") or {}).get(who["service"]) or {} if look == LOOKS["fleet_plan"] else result
     came = SEEN if _end(result) in (CHANGED, UNCHANGED) else _end(result)
-    told = {key: seen[key] for key in _TOLD_OF_A_LOOK if seen.get(key) is not None}
+    line: Line = {**_line(who), "look": look, "took": round(seconds, 3), "came": came}
+    for key in _TOLD_OF_A_LOOK:
+        if seen.get(key) is not None:
+            line[key] = seen[key]
     if result.get("sessions"):
-        told["sessions"] = describe_sessions(result["sessions"])
-    return {**_line(who), "look": look, "took": round(seconds, 3), "came": came, **told, **_proofs(result)}
+        line["sessions"] = describe_sessions(result["sessions"])
+    return _with_proofs(line, result)
 
 
-def with_plan(line: dict, plan: dict, settings: dict) -> dict:
-    """The journal ``line`` of a service's planning, with the ``plan`` and ``settings`` that a report needs.
+def with_plan(line: Line, plan: dict, settings: dict) -> Line:
+    """The journal ``line`` of a service's planning, with the ``plan`` and the SETTINGS that a report needs.
 
-    A killed run leaves them nowhere else. ``settings`` are as in ``handover_report``.
+    A killed run leaves them nowhere else.
     """
-    return {**line, "plan": {key: value for key, value in plan.items() if key not in _NOT_TOLD_OF_A_PLAN}, **settings}
+    line = {**line, "plan": {key: value for key, value in plan.items() if key not in _NOT_TOLD_OF_A_PLAN}}
+    for key in SETTINGS:
+        line[key] = settings.get(key)
+    return line
 
 
-def _line(who: dict) -> dict:
+def _line(who: Who) -> Line:
     return {**who, "by": f"{user_name()}@{socket.gethostname()}"}
 
 
@@ -119,14 +134,17 @@ def _end(result: dict) -> str:
     return CHANGED if result.get("changed") else UNCHANGED
 
 
-def _proofs(result: dict) -> dict:
+def _with_proofs(line: Line, result: dict) -> Line:
     given = [*(result.get("proofs") or [result.get("proof")]), result.get("timelock_proof")]
     proofs = [_proof(proof) for proof in given if proof]
-    return {"proofs": proofs} if proofs else {}
+    return {**line, "proofs": proofs} if proofs else line
 
 
-def _proof(proof: dict) -> dict:
-    told = {key: proof[key] for key in _TOLD_OF_A_PROOF if proof.get(key) is not None}
+def _proof(proof: dict) -> LoggedProof:
+    told: LoggedProof = {}
+    for key in _TOLD_OF_A_PROOF:
+        if proof.get(key) is not None:
+            told[key] = proof[key]
     if "pids" in proof:
         told["pids"] = _pids(proof)
     if "taken" in proof:
@@ -138,7 +156,7 @@ def _pids(seen: dict) -> list:
     return [process["pid"] for process in seen.get("pids") or []]
 
 
-def append(path: str, line: dict) -> None:
+def append(path: str, line: Line) -> None:
     """Append ``line`` with the time to the journal in one write. Raises OSError.
 
     An effect's line is synced, so that it survives a crash of the machine.
@@ -155,7 +173,7 @@ def append(path: str, line: dict) -> None:
         os.close(descriptor)
 
 
-def as_bytes(line: dict) -> bytes:
+def as_bytes(line: Line) -> bytes:
     """``line`` with the time, as a journal has it."""
     return f"{json.dumps({'time': _iso(time.time()), **line}, default=str)}\n".encode()
 
@@ -187,7 +205,7 @@ def _in_turn(descriptor: int) -> Iterator[None]:
         fcntl.flock(descriptor, fcntl.LOCK_UN)
 
 
-def read(path: str, service: str | None = None) -> list:
+def read(path: str, service: str | None = None) -> list[Line]:
     """The lines of a journal, except those truncated by a crash or a full disk; empty if there is no file.
 
     With ``service``, lines that do not name it are not parsed: a fleet's journal is long. Raises OSError, also for a
@@ -201,7 +219,7 @@ def read(path: str, service: str | None = None) -> list:
         return []
 
 
-def parse(texts: Iterable[bytes]) -> list:
+def parse(texts: Iterable[bytes]) -> list[Line]:
     """The lines of a journal that are whole."""
     lines = []
     for text in texts:
@@ -215,7 +233,7 @@ def patch_file(folder: str, run_id: str, node: str) -> str:
     return os.path.join(folder, f"{run_id}.{node.replace(os.sep, '-')}.patch")
 
 
-def by_service(lines: list) -> dict:
+def by_service(lines: Iterable[Line]) -> dict[str, list[Line]]:
     """The lines grouped by service. An unknown name gives an empty list."""
     found = defaultdict(list)
     for line in lines:
@@ -223,13 +241,16 @@ def by_service(lines: list) -> dict:
     return found
 
 
-def short(lines: list, service: str) -> list:
+def short(lines: Iterable[Line], service: str) -> list[Effect]:
     """The effects of a run on ``service``, in order, one item each. An effect with no recorded end stays BEGUN."""
-    effects: list = []
+    effects: list[Effect] = []
     for line in lines:
         if line["service"] != service or "effect" not in line:
             continue
-        told = {key: line[key] for key in _SHORT if key in line}
+        told: Effect = {}
+        for key in _SHORT:
+            if key in line:
+                told[key] = line[key]
         if line["came"] != BEGUN:
             begun = [one for one in effects if _same(one, told) and one["came"] == BEGUN]
             effects = [one for one in effects if one not in begun]
@@ -237,5 +258,5 @@ def short(lines: list, service: str) -> list:
     return effects
 
 
-def _same(one: dict, other: dict) -> bool:
+def _same(one: Effect, other: Effect) -> bool:
     return all(one[key] == other[key] for key in ("step", "node", "effect"))

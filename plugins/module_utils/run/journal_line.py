@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from typing import Any, TypedDict
 
+from ..look import HealthAnswer
 from ..stores.record import Holder
 
 
@@ -42,10 +43,10 @@ class State(TypedDict, total=False):
     """The login of a fence."""
     enabled: bool
     """Whether that is enabled."""
-    pids: list[int]
-    """The node's processes."""
-    listening: list[str] | None
-    """The endpoints on which they listened."""
+    pids: list[int | str]
+    """The node's processes, or its pods."""
+    listening: list[int] | None
+    """The ports on which they listened."""
     connected: list[str] | None
     """The endpoints to which they were connected."""
 
@@ -63,11 +64,11 @@ class LoggedProof(TypedDict, total=False):
     """Whether the same check had seen what it now finds absent."""
     detail: str
     """What was seen, in words."""
-    pids: list[int]
-    """The processes that serve."""
-    listening: list[str]
-    """The endpoints on which they do."""
-    health: dict[str, Any]
+    pids: list[int | str]
+    """The processes or pods that serve."""
+    listening: list[int]
+    """The ports on which they do."""
+    health: HealthAnswer
     """The answer of the node's health check."""
     timelock: list[str]
     """The servers of TimeLock to which the node is connected."""

@@ -17,6 +17,8 @@ import tempfile
 from array import array
 from multiprocessing import parent_process
 
+from ..stores.record import LifeSign
+
 
 class Keeper:
     """Keeps files locked until the process that created the keeper, and all its forks, have ended.
@@ -29,7 +31,7 @@ class Keeper:
         # A worker's own socket would be closed while the run goes on.
         self._ends = None if parent_process() else [end.detach() for end in socket.socketpair()]
 
-    def sign(self, path: str) -> dict | None:
+    def sign(self, path: str) -> LifeSign | None:
         """Lock ``path``, which no other run uses, and return the life sign for a holder; None if that is impossible."""
         if self._ends is None:
             return None
@@ -57,17 +59,17 @@ def _identity(status: os.stat_result) -> str:
     return f"{status.st_dev}:{status.st_ino}"
 
 
-def is_kept(sign: object) -> bool:
+def is_kept(sign: LifeSign | None) -> bool:
     """Whether the same file as in ``sign`` is here and still locked."""
     return _is_locked(sign) is True
 
 
-def has_ceased(sign: object) -> bool:
+def has_ceased(sign: LifeSign | None) -> bool:
     """Whether the same file as in ``sign`` is here and unlocked. Only the kernel that locked it knows for sure."""
     return _is_locked(sign) is False
 
 
-def _is_locked(sign: object) -> bool | None:
+def _is_locked(sign: LifeSign | None) -> bool | None:
     """None if the file of ``sign`` is not here."""
     if not isinstance(sign, dict):
         return None

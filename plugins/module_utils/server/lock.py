@@ -35,7 +35,7 @@ def read(root: str) -> Record:
         raise ValueError(f"{path} is not what this collection wrote: whether a run is at work is unknown.") from None
 
 
-def take(root: str, holder: dict, take_over: str | None, planned: int | None, check_mode: bool) -> bool:
+def take(root: str, holder: Holder, take_over: str | None, planned: int | None, check_mode: bool) -> bool:
     """Take the lock for the run ``holder``. Returns False if that run already has it.
 
     Raises OperatorLocked if another run than ``take_over`` has it, and Refusal ``plan-stale`` if a run has taken it

@@ -14,6 +14,7 @@ from ..proofs import Guard
 from ..refusal import Refusal
 from .punch import ROWS_OF_A_TIME, ROWS_OF_MINUTES, Punch, millis_of, newest_of
 from .record import Document, Holder, Record
+from .session_names import Session, SessionView
 
 STORE_AWAY = "kvs-unreachable"
 """The code of a refusal that may pass by itself."""
@@ -213,20 +214,13 @@ class Store:
         """A non-empty table in the service's schema or keyspace, or None. Writes nothing."""
         raise NotImplementedError
 
-    def sessions(self, ignore: list) -> list:
-        """The sessions of others: ``{"user", "application", "address", "port"}``, without those that ``ignore`` names.
-
-        Fields that the login may not see are empty, but the session is still listed. ``since`` is its start and
-        ``seconds`` its age, if the store reports them.
-        """
+    def sessions(self) -> list[Session]:
+        """The sessions of others. Fields that the login may not see are empty, but the session is still listed."""
         raise NotImplementedError
 
-    def session_view(self) -> dict:
-        """Whether ``sessions`` is ``complete``, and what else to inspect if it is not.
-
-        ``own`` lists our connections (``address``, ``port``). Clients connect to ``addresses`` and ``ports``.
-        """
-        return {"complete": True, "own": [], "addresses": [], "ports": []}
+    def session_view(self) -> SessionView:
+        """Whether ``sessions`` is complete, and what else to inspect if it is not."""
+        raise NotImplementedError
 
     def invalidate(self, expected_bound: int, guard: Guard | None) -> Change:
         """Invalidate the bound on condition that it is ``expected_bound``; unchanged where that was done before.

@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from ..proofs import Guard
 from ..refusal import Refusal
 from .record import Document, Holder, Record, Tenure
@@ -83,10 +85,15 @@ def released_by(guard: Guard) -> Tenure:
     return {"run_id": guard.run_id, "epoch": guard.epoch}
 
 
+def is_released_by(record: Record | None, guard: Guard) -> bool:
+    """Whether the last write was a release by ``guard``. One whose answer was lost is repeated, and succeeds."""
+    return record is not None and not record.holder and record.document.get("released") == released_by(guard)
+
+
 def noted(record: Record, guard: Guard, changes: Document, release: bool) -> Record:
     """``record`` with ``changes`` written into its document, by ``guard``. A number on record only grows."""
     document = record.document
-    numbers = dict(document.get("numbers", {}))
+    numbers: Any = dict(document.get("numbers", {}))  # a caller of handover_record may name its own
     for name, number in changes.get("numbers", {}).items():
         numbers[name] = str(max(int(number), int(numbers.get(name, 0))))
     document = {**document, **changes, "numbers": numbers, "released": released_by(guard) if release else None}

@@ -5,13 +5,15 @@
 """The record of a service: the row in its own store that outlives every run, and every version of the collection.
 
 A field is never renamed or given another meaning. Each names the release that brought it; an earlier release has not
-written it. A write replaces only the fields that it names, so those of a later release stay.
+written it. A write leaves all that it does not name, so the fields of a later release stay. A field that it names is
+replaced whole, but for ``numbers``: what a later release has put into it spoke of the value that was there.
 """
 
 from __future__ import annotations
 
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import TypedDict
+from typing import Any, TypedDict
 
 from ..identity import Identity
 from .clients.poolers import Pooler
@@ -132,7 +134,7 @@ class Document(TypedDict, total=False):
     """What that run does: ``migrate``, ``reverse`` or ``rename``. Since 0.1.0."""
     service: str
     """The service's name in the inventory. Since 0.1.0."""
-    nodes: list[str]
+    nodes: Sequence[str]
     """The names of its nodes. Since 0.1.0."""
     identity: Identity
     """The store as the run found it. Since 0.1.0."""
@@ -140,7 +142,7 @@ class Document(TypedDict, total=False):
     """The service's namespace on TimeLock; the old one until a rename has ended. Since 0.1.0."""
     servers: list[str]
     """The URLs of the TimeLock that has this namespace. Since 0.1.0."""
-    sessions_seen: list[str]
+    sessions_seen: Sequence[str]
     """The nodes whose sessions at the store were seen while they ran. Since 0.1.0."""
     sessions_recalled: bool
     """Whether only a finished run has seen those sessions, so that the route may have changed. Since 0.4.0."""
@@ -216,3 +218,9 @@ class Record:
 
     def flat(self) -> FlatRecord:
         return {"epoch": self.epoch, "holder": self.holder, **self.document}
+
+
+def record_in(found: Mapping[str, Any]) -> FlatRecord:
+    """The record in a result of timestamp_info, or in a service's plan; empty if there is none."""
+    record: FlatRecord | None = found["record"]
+    return record or {}

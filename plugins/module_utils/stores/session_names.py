@@ -2,14 +2,68 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""How a client's session at a store is named: by the client, in the inventory, and in a message."""
+"""A client's session at a store, and how it is named: by the client, in the inventory, and in a message."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
+from typing import TypedDict
+
+from ..proofs import Stamp
 
 _ADDED_HOST = re.compile(r" - (?:[0-9a-f.:\[\]]+|unix\S*):[0-9]+\Z")
+
+
+class SessionName(TypedDict):
+    """An entry of timelock_ignore_sessions. Both are empty for a session that is known only by its socket."""
+
+    user: str
+    application: str
+
+
+class Session(SessionName, total=False):
+    """A session of another client. PostgreSQL and its poolers tell ``since`` when, and for how many ``seconds``."""
+
+    address: str
+    port: int | None
+    since: str | None
+    seconds: float | None
+    pid: int
+    """The process of PostgreSQL that serves it."""
+    at: str
+    """The server's endpoint, if the session is known only by its socket."""
+
+
+class LockHolder(SessionName):
+    """A transaction that has a lock on the timestamp table. A prepared one has no ``pid``."""
+
+    transaction: str
+    pid: int | None
+    address: str
+
+
+class DatabaseServer(TypedDict, total=False):
+    """A server of PostgreSQL, at the moment ``taken`` at which it has listed its sessions."""
+
+    address: str | None
+    entries: list[str]
+    """The endpoints by which we reach it."""
+    straight: list[str]
+    """The endpoints that lead to it with one session for each connection."""
+    locks: list[LockHolder]
+    taken: Stamp
+
+
+class SessionView(TypedDict, total=False):
+    """Unless a store's list of sessions is ``complete``, the sockets at its ``addresses`` and ``ports`` tell more."""
+
+    complete: bool
+    own: list[dict[str, str | int]]
+    """The ``address`` and ``port`` of each of our own connections."""
+    addresses: list[str]
+    ports: list[int]
+    server: DatabaseServer
 
 
 def own_name(application: str) -> str:
@@ -17,13 +71,13 @@ def own_name(application: str) -> str:
     return _ADDED_HOST.sub("", application)
 
 
-def is_named(session: Mapping, entries: Sequence[Mapping]) -> bool:
+def is_named(session: SessionName, entries: Sequence[SessionName]) -> bool:
     """Whether one of ``entries`` has the ``user`` and the ``application`` of ``session``."""
     names = (session["application"], own_name(session["application"]))
     return any({"user": session["user"], "application": name} in entries for name in names)
 
 
-def describe_sessions(sessions: list) -> str:
+def describe_sessions(sessions: Sequence[Session]) -> str:
     """The sessions as text, grouped and counted, with a client port that identifies the process on its machine."""
     names = [
         f"of {one['user']} ({one['application'] or 'no name'}) from {one['address'] or 'an unknown address'}"

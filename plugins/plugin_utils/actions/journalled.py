@@ -18,8 +18,10 @@ from ansible.utils.display import Display
 
 from ...module_utils.printable import printable
 from ...module_utils.run import journal
+from ...module_utils.run.journal_line import Line, Who
 from ...module_utils.run.life_sign import Keeper
 from ...module_utils.run.operation import Result
+from ...module_utils.stores.record import Effect, LifeSign
 from ..output.last_screen import note_line
 
 _KEEPER = Keeper()
@@ -28,13 +30,13 @@ _KEEPER = Keeper()
 
 @dataclass(frozen=True)
 class TaskJournal:
-    """The journal at ``path``, for one task. ``who`` has its run, service, node and step.
+    """The journal at ``path``, for one task.
 
     A failed write only warns: the handover depends on the record in the store, not on the journal.
     """
 
     path: str
-    who: dict[str, str]
+    who: Who
     playbook: str
 
     @classmethod
@@ -46,26 +48,26 @@ class TaskJournal:
         # Before a run exists, the inventory may set one of these variables. The plan refuses that.
         with contextlib.suppress(AnsibleError):
             run_id, service, step, folder = (value_of(task_vars[name]) for name in names)
-            who = {"run": run_id, "service": service, "node": task_vars["inventory_hostname"], "step": step}
+            who: Who = {"run": run_id, "service": service, "node": task_vars["inventory_hostname"], "step": step}
             playbook = value_of(task_vars.get("timelock_playbook", "migrate.yml"))
             return cls(os.path.join(folder, f"{run_id}.jsonl"), who, playbook)
         return None
 
     def around(self, module: str, arguments: Mapping, perform: Callable[[], Result], step: str | None = None) -> Result:
         """The result of ``perform``, which does the work of ``module``, as part of this task's or another ``step``."""
-        who, began = {**self.who, "step": step or self.who["step"]}, time.monotonic()
+        who: Who = {**self.who, "step": step or self.who["step"]}
+        began = time.monotonic()
         if module in journal.EFFECTS:
             return self._around_effect(journal.EFFECTS[module], who, perform)
         result = perform()
         if module in journal.LOOKS:
             line = journal.look_entry(journal.LOOKS[module], who, result, time.monotonic() - began)
             if "services" in result:
-                settings = {key: arguments.get(key) for key in ("server_version", "validate_certs")}
-                line = journal.with_plan(line, result, {"playbook": self.playbook, **settings})
+                line = journal.with_plan(line, result, {**arguments, "playbook": self.playbook})
             self._write(line)
         return result
 
-    def _around_effect(self, effect: str, who: dict[str, str], perform: Callable[[], Result]) -> Result:
+    def _around_effect(self, effect: str, who: Who, perform: Callable[[], Result]) -> Result:
         self._write(journal.entry(effect, who))
         # After an exception, such as a lost connection, it is unknown whether the effect happened.
         result = {"failed": True}
@@ -77,18 +79,18 @@ class TaskJournal:
                 self._write(journal.entry(effect, who, result))
         return result
 
-    def _write(self, line: Result) -> None:
+    def _write(self, line: Line) -> None:
         note_line(self.path, self.playbook, line)
         try:
             journal.append(self.path, line)
         except OSError as error:
             Display().warning(printable(f"The journal {self.path} cannot be written: {error.strerror}"))
 
-    def life_sign(self) -> Result | None:
+    def life_sign(self) -> LifeSign | None:
         """The run's life sign, which is kept beside its journal."""
         return _KEEPER.sign(f"{os.path.splitext(self.path)[0]}.lock")
 
-    def summary(self) -> list[Result] | None:
+    def summary(self) -> list[Effect] | None:
         """The service's effects until now, for its record; None if the journal cannot be read."""
         try:
             told = journal.short(journal.read(self.path, self.who["service"]), self.who["service"])

@@ -15,6 +15,7 @@ from ...module_utils.printable import printable
 from ...module_utils.refusal import Refusal
 from ...module_utils.run.holder import holder_gone, holder_of_worker
 from ...module_utils.run.operation import Call, Caller, Result
+from ...module_utils.stores.record import Document
 from .journalled import TaskJournal
 
 
@@ -45,10 +46,11 @@ class TaskCaller(Caller):
                 holder = holder_of_worker(str(arguments.get("run_id")))
             except Refusal as refusal:
                 return refusal.result()
-            arguments["holder"] = {**holder, "life_sign": journal.life_sign() if journal else None}
+            holder["life_sign"] = journal.life_sign() if journal else None
+            arguments["holder"] = holder
         # The summary is for readers who can reach the store, but not this machine.
         if journal and arguments.get("changes") and (summary := journal.summary()) is not None:
-            arguments["changes"] = {**arguments["changes"], "journal": summary}
+            arguments["changes"] = {**arguments["changes"], **Document(journal=summary)}
         result = self._run(call._replace(arguments=arguments))
         if result.get("code") == "operator-locked" and "holder" in result and holder_gone(result["holder"]):
             return self._run(call._replace(arguments={**arguments, "take_over": result["holder"]["run_id"]}))

@@ -20,7 +20,6 @@ import os
 import sys
 import tempfile
 from collections.abc import Mapping
-from typing import Any
 
 from ansible import constants
 from ansible.plugins.loader import callback_loader
@@ -59,7 +58,7 @@ _NOTE = mmap.mmap(-1, 1 << 16)
 _LINES = _file_in_memory()
 
 
-def note_line(path: str, playbook: str, line: Any) -> None:
+def note_line(path: str, playbook: str, line: Line) -> None:
     """Remember a ``line`` of the journal at ``path``, and the run's playbook, such as ``migrate.yml``."""
     with contextlib.suppress(OSError):
         os.write(_LINES, journal.as_bytes(line))

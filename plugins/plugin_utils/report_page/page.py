@@ -17,6 +17,7 @@ from ...module_utils.planning.course import REVERSE
 from ...module_utils.planning.outputs import verdict
 from ...module_utils.planning.outputs.expected import format_duration, seconds_of
 from ...module_utils.planning.outputs.table import alike
+from ...module_utils.planning.service_plan import ServicePlan
 from ...module_utils.procedures import table as steps
 from ...module_utils.report.outage import Part
 from ...module_utils.report.unchecked import UNPROVABLE
@@ -106,7 +107,7 @@ def _outage(service: dict) -> str:
     end = service["end"]
     if end["down_since"]:
         return f"down since {_clock(end['down_since'])}"
-    if end["outage_seconds"] is None and Part(service, end["effects"]).finds_nodes_down:
+    if end["outage_seconds"] is None and Part(ServicePlan.of(service), end["effects"]).finds_nodes_down:
         return "began before this run"
     expected = end["outage_seconds"] and end["expected_seconds"]
     return _seconds(end["outage_seconds"]) + (f" (expected {_seconds(expected)})" if expected else "")

@@ -9,10 +9,11 @@ from __future__ import annotations
 from ...module_utils.planning.course import GO_BACK, NEW_LIST, REHEARSE, RENAME, REVERSE, START
 from ...module_utils.planning.facts import ACCEPTED
 from ...module_utils.planning.outputs import verdict
-from ...module_utils.procedures.table import PUT_BACK, ROLLBACK_STEPS
+from ...module_utils.procedures.table import PUT_BACK, steps_of
 from ...module_utils.report.history import BOUND, FRESH
 from ...module_utils.run import journal
 from ...module_utils.stores.clients.sessions import HOSTS, NODES, STORE
+from ...module_utils.stores.record import record_in
 
 _SESSIONS = {
     STORE: "the database's own list of its sessions",
@@ -208,7 +209,7 @@ def _standby(standby: dict) -> str:
 
 def _witnesses(service: dict) -> str:
     found = [f"{one['source']} {grouped(one['number'])}" for one in service["end"]["witnesses"]]
-    earlier = ((service["record"] or {}).get("numbers") or {}).get("bound")
+    earlier = (record_in(service).get("numbers") or {}).get("bound")
     found += [f"an earlier run's record {grouped(str(earlier))}"] if earlier else []
     return ", ".join(found) or "nothing besides"
 
@@ -281,7 +282,7 @@ def _how(todo: str, proof: dict) -> tuple:
         return _HOW_PUT_BACK
     if todo == RENAME and kind == "timelock" and not _forwarded(proof):
         return _HOW_LEFT
-    back = todo == REVERSE or proof["step"] in (*ROLLBACK_STEPS, "quiet_stop")
+    back = todo == REVERSE or proof["step"] in steps_of(REVERSE)[1:]
     return (_HOW_BACK if back and todo != RENAME and kind in _HOW_BACK else _HOW).get(kind, (kind, "–"))
 
 

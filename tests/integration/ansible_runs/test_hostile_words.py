@@ -64,7 +64,7 @@ def test_a_session_of_a_login_that_calls_itself_anything_is_told_in_a_sentence(d
     try:
         known = {"host": "127.0.0.1", "port": database.server.port, "dbname": database.name, "password": "p"}
         with contextlib.closing(psycopg.connect(user=SAID, application_name=SAID, **known)):
-            sessions = opened(database.kvs).sessions([])
+            sessions = opened(database.kvs).sessions()
         assert [session["user"] for session in sessions] == [SAID]
         refusal = refused(require_nobody, sessions, [], None)
         assert refusal.code == "kvs-session-open" and str(refusal).isprintable() and r"\x1b[2J" in refusal.found

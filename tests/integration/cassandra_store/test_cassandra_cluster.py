@@ -277,7 +277,7 @@ def test_with_one_node_killed_everything_works_before_the_others_have_noticed(cl
     # The one that the others read from.
     killed = service.replicas()[0]
     cluster.kill(killed)
-    assert before.sessions([]) == []
+    assert before.sessions() == []
     for store in (before, opened(service.kvs)):
         guard = Guard("r1", store.take_lock(holder("r1"), "orders", None).epoch)
         assert refused(opened(service.kvs).take_lock, holder("another"), "orders", None).code == "operator-locked"

@@ -31,6 +31,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra 
     thrift as cassandra_thrift,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import encode
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.sessions import sessions_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import INVALIDATE, Trial
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import Punch, key_of
@@ -826,7 +827,7 @@ def test_the_rights_as_listed_are_enough_to_migrate_and_to_go_back(service, open
     service.put(TS, VX)
     store = opened(_listed(service))
     assert store.missing_rights() == [] and store.read().bound == V
-    store.sessions([])
+    store.sessions()
     guard = Guard("r1", store.take_lock({**HOLDER, "run_id": "r1"}, "orders", None).epoch)
     assert store.missing_rights() == []
     assert store.invalidate(V, guard).after.backup == V
@@ -953,7 +954,7 @@ def test_our_own_connections_are_known_and_the_view_is_not_called_complete(servi
 @every_version
 def test_the_cql_sessions_of_others_are_listed_from_4_0_on_and_our_own_are_not(service, opened):
     store = opened(service.kvs)
-    found = store.sessions([])
+    found = store.sessions()
     if service.release < (4, 0):
         assert found == []
         return
@@ -961,7 +962,7 @@ def test_the_cql_sessions_of_others_are_listed_from_4_0_on_and_our_own_are_not(s
     told = {(session["address"], session["port"]) for session in found}
     control = service.session.cluster.control_connection.get_connections()
     assert {connection._socket.getsockname() for connection in control} <= told
-    assert store.sessions([{"user": "lab", "application": found[0]["application"]}]) == []
+    assert sessions_of(store, [{"user": "lab", "application": found[0]["application"]}], [])["sessions"] == []
 
 
 def test_the_record_is_replicated_as_the_services_own_keyspace(service, opened):

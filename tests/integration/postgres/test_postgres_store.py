@@ -15,9 +15,11 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import LARGEST_BOUND, MAX_LONG
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.sessions import sessions_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import (
     connection as postgres_connection,
+    parameters as postgres_parameters,
     punch as postgres_punch,
     table as postgres_table,
 )
@@ -55,7 +57,7 @@ def hasten(monkeypatch):
     """Wait a moment where the product would wait for seconds."""
     monkeypatch.setattr(postgres_connection, "ANSWER_SECONDS", 0.5)
     monkeypatch.setattr(postgres_connection, "SETTLE_SECONDS", 1)
-    monkeypatch.setattr(postgres_connection, "CONNECT_TIMEOUT_SECONDS", 2)
+    monkeypatch.setattr(postgres_parameters, "CONNECT_TIMEOUT_SECONDS", 2)
 
 
 @pytest.fixture
@@ -433,25 +435,25 @@ def test_sessions_of_the_service_are_seen_with_their_addresses_and_our_own_are_n
     session = database.session()
     store = opened(database.kvs)
     opened(database.kvs)
-    (found,) = store.sessions([])
+    (found,) = store.sessions()
     assert found["user"] == database.name
     assert found["application"] == "PostgreSQL JDBC Driver"
     assert found["address"] == "127.0.0.1"
     assert found["port"] == int(session.execute("SELECT inet_client_port()").fetchone()[0])
     assert found["since"].endswith("Z") and 0 <= found["seconds"] < 60
-    (again,) = store.sessions([{"user": database.name, "application": "other"}])
+    (again,) = sessions_of(store, [{"user": database.name, "application": "other"}], [])["sessions"]
     assert again["port"] == found["port"]
-    assert store.sessions([{"user": database.name, "application": "PostgreSQL JDBC Driver"}]) == []
+    assert sessions_of(store, [{"user": database.name, "application": "PostgreSQL JDBC Driver"}], [])["sessions"] == []
     session.close()
     await_alone(database)
-    assert store.sessions([]) == []
+    assert store.sessions() == []
 
 
 def test_a_session_of_another_role_is_seen_without_its_address_even_when_it_takes_our_name(database, opened, postgres):
     await_alone(database)
     with postgres.connect(database.name) as session:
         session.execute("SET application_name = 'atlasdb.timelock'")
-        (found,) = opened(database.kvs).sessions([])
+        (found,) = opened(database.kvs).sessions()
         pid = session.info.backend_pid
     hidden = {"address": "", "port": None, "since": None, "seconds": None}
     assert found == {"user": "postgres", "application": "atlasdb.timelock", "pid": pid, **hidden}
@@ -475,14 +477,14 @@ def with_a_role(database):
 def test_a_login_that_works_as_another_role_sees_where_its_own_sessions_come_from(with_a_role, opened):
     await_alone(with_a_role)
     with_a_role.session()
-    (session,) = opened(with_a_role.kvs).sessions([])
+    (session,) = opened(with_a_role.kvs).sessions()
     assert (session["user"], session["address"]) == ("orders", "127.0.0.1")
 
 
 def test_sessions_in_other_databases_and_a_vacuum_do_not_count(database, opened, postgres):
     await_alone(database)
     with postgres.connect():
-        assert opened(database.kvs).sessions([]) == []
+        assert opened(database.kvs).sessions() == []
 
 
 # Invalidation

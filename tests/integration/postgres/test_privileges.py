@@ -40,7 +40,7 @@ def look(store) -> list[str]:
     if state.bound is None:
         return [state.code]
     assert state.bound == BOUND and store.corroboration()
-    store.sessions([])
+    store.sessions()
     return store.missing_rights()
 
 

@@ -127,7 +127,7 @@ def test_no_record_is_made_that_would_stop_a_subscriber(orders, opened):
     assert refusal.code == "kvs-published" and f"slot {name}" in refusal.found
     assert orders.run("SELECT to_regnamespace('atlasdb_timelock')") == [(None,)]
     orders.follow(refusal.do)
-    assert store.replication() == store.missing_rights() == store.sessions([]) == []
+    assert store.replication() == store.missing_rights() == store.sessions() == []
     forward(store)
     back(orders, store)
     orders.assert_subscribers_go_on()

@@ -6,13 +6,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+
 from ...bound import ACTIVE, INVALIDATED
 from ...refusal import Refusal
 from ...stores.interface import PUNCH_TABLE
 from ..on_record import OnRecord
 
 
-def issued(backup: int | None, corroboration: list, record: dict | None) -> list:
+def issued(backup: int | None, corroboration: list, record: Mapping | None) -> list:
     """(source, number) pairs for the timestamps known to be issued, from backup, corroboration and record.
 
     ``record`` is the record's document.
@@ -49,7 +51,7 @@ def witness_above(number: int, corroboration: list, fresh: int | None = None) ->
     return None
 
 
-def contradiction(state: dict, record: dict | None, fresh: int | None = None, lost: bool = False) -> Refusal | None:
+def contradiction(state: dict, record: Mapping | None, fresh: int | None = None, lost: bool = False) -> Refusal | None:
     """Why the bound of ``state`` (a result of timestamp_info) cannot be the largest number issued, or None.
 
     The store's other numbers and all recorded numbers must be at or below the bound. Timestamps from TimeLock, fresh or
@@ -77,7 +79,7 @@ def contradiction(state: dict, record: dict | None, fresh: int | None = None, lo
     return None
 
 
-def behind(state: dict, record: dict | None, fresh: int, repairing: bool = False) -> Refusal | None:
+def behind(state: dict, record: Mapping | None, fresh: int, repairing: bool = False) -> Refusal | None:
     """Why a TimeLock that gave out ``fresh`` cannot serve the store of ``state``, or None.
 
     TimeLock must be above the backup, the timestamps that clients have recorded since, and its own earlier timestamps.

@@ -140,7 +140,7 @@ def _others(service: Service, course: Course) -> list:
         # Nobody can tell which of these are a pooler's.
         return [one for one in others if one not in theirs and (one["application"] or one["user"] not in logins)]
     old = [one for one in theirs if not any(is_newer(one, node, service.store) for node in hidden)]
-    old.sort(key=lambda one: one["seconds"], reverse=True)
+    old.sort(key=lambda one: one["seconds"] or 0, reverse=True)
     return [one for one in others if one not in theirs] + old[sum(len(connections(node)) for node in hidden) :]
 
 

@@ -55,7 +55,7 @@ def _of(node: Node, store: Facts) -> list[Facts]:
     sessions = [one for one in store["sessions"] if one["address"] and one["port"] is not None]
     if not pods or shows_each_pod(node, sessions):
         return [one for one in sessions if any(one["address"] in addresses for addresses in pods)]
-    named = named_like_nodes(sessions, store["view"]["names"])
+    named: list[Facts] = list(named_like_nodes(sessions, store["view"]["names"]))
     return named if len(named) >= len(pods) and _goes_straight(node, store) else []
 
 

@@ -21,8 +21,18 @@ from ...client_config.service_route import DRIVERS_NAME
 from ...refusal import Refusal
 from ...stores.clients.messages import named_like_nodes
 from ...stores.clients.pgbouncer import Console
-from ...stores.clients.poolers import PGBOUNCER, PoolerHost, is_held_by, is_loopback, without_spare_poolers
+from ...stores.clients.poolers import (
+    PGBOUNCER,
+    HostProbe,
+    Listener,
+    Pooler,
+    PoolerHost,
+    is_held_by,
+    is_loopback,
+    without_spare_poolers,
+)
 from ...stores.clients.sessions import behind, listed
+from ...stores.session_names import Session
 from ..course import MIGRATE
 from ..nodes import Node
 from ..on_record import OnRecord
@@ -53,7 +63,7 @@ class Asked(NamedTuple):
     console: Callable[[Mapping, str, str], Console]
 
 
-def follow_nodes_to_store(store: Mapping, nodes: Sequence[Node], probes: Sequence[Mapping], asked: Asked) -> dict:
+def follow_nodes_to_store(store: Mapping, nodes: Sequence[Node], probes: Sequence[HostProbe], asked: Asked) -> dict:
     """The ``sessions`` and the ``view`` of a ``store`` as the ``nodes`` reach it; nothing unless it is PostgreSQL.
 
     ``shown`` are the nodes that the view shows, though the database has no session of their own sockets. ``through``
@@ -82,7 +92,7 @@ def follow_nodes_to_store(store: Mapping, nodes: Sequence[Node], probes: Sequenc
     return {**found, **of_pods, "through": {node.name: _entries(node) for node in others if _entries(node)}}
 
 
-def _found(store: Mapping, hidden: Sequence[Node], probes: Sequence[Mapping], asked: Asked, relayed: bool) -> dict:
+def _found(store: Mapping, hidden: Sequence[Node], probes: Sequence[HostProbe], asked: Asked, relayed: bool) -> dict:
     """The best view of nodes that the database does not show by their own sockets."""
     names = [node.name for node in hidden]
     if not relayed and _will_be_fenced(store, hidden, asked):
@@ -113,7 +123,7 @@ def _found(store: Mapping, hidden: Sequence[Node], probes: Sequence[Mapping], as
     return {"astray": bool(shown), "closed": closed, "view": {**store["view"], "unseen": failed}}
 
 
-def _resumed(store: Mapping, pooler: dict, probes: Sequence[Mapping], asked: Asked) -> dict:
+def _resumed(store: Mapping, pooler: Pooler, probes: Sequence[HostProbe], asked: Asked) -> dict:
     """The view of an unfinished run. Its nodes may be down, and show their route no more."""
     seen = behind(pooler, store, probes, [])
     if pooler["idle"] and not asks_for_fence(store):
@@ -142,7 +152,7 @@ def _by_their_lists(store: Mapping, hidden: Sequence[Node], asked: Asked) -> dic
     )
     if not leads_here or len(theirs) <= _SHARE * sum(len(connections(node)) for node in hidden):
         return None
-    pooler = {"ports": {}, "idle": [], "consoles": named}
+    pooler: Pooler = {"ports": {}, "idle": [], "consoles": named}
     return {**behind(pooler, store, [], []), **listed(consoles, store)}
 
 
@@ -243,7 +253,7 @@ def _will_be_fenced(store: Mapping, hidden: Sequence[Node], asked: Asked) -> boo
     return wanted and all(one.get("sessions") or one.get("denied") for one in trials)
 
 
-def _poolers(store: Mapping, hidden: Sequence[Node], probes: Sequence[Mapping]) -> list[PoolerHost]:
+def _poolers(store: Mapping, hidden: Sequence[Node], probes: Sequence[HostProbe]) -> list[PoolerHost]:
     """The hosts of the nodes' poolers.
 
     A pooler counts if it shows a node, or has a session in the database. Its twin on another host counts too: a
@@ -269,7 +279,7 @@ def _are_shared(hidden: Sequence[Node]) -> bool:
     return any(not is_loopback(split(end)[0]) for node in hidden for end in _entries(node))
 
 
-def _holds_any(process: Mapping, probe: Mapping, sessions: Sequence[Mapping], store: Mapping) -> bool:
+def _holds_any(process: Listener, probe: HostProbe, sessions: Sequence[Session], store: Mapping) -> bool:
     return any(is_held_by(process, probe, one, store["server"]) for one in sessions)
 
 

@@ -19,7 +19,7 @@ from ...addresses import joined, split
 from ...refusal import Refusal
 from ...route import current_route
 from ...stores.clients.pgbouncer import Console
-from ...stores.clients.poolers import GROUP, PGBOUNCER, PoolerHost, is_loopback
+from ...stores.clients.poolers import GROUP, PGBOUNCER, HostProbe, PoolerHost, is_loopback
 from ...stores.clients.sessions import HOSTS, behind, with_spare_lists
 from ...stores.postgres.parameters import hosts_of
 from ..checks.reach_checks import NOT_CHECKED
@@ -50,7 +50,7 @@ class Fleet:
     """
 
     nodes: Sequence[Node]
-    probes: Sequence[Mapping]
+    probes: Sequence[HostProbe]
     kept: Mapping | None
     silent: dict[str, Refusal] = field(default_factory=dict)
 
@@ -203,13 +203,13 @@ def _ends(sessions: Sequence[Mapping]) -> set[tuple[str, int]]:
     return {(one["address"], one["port"]) for one in sessions}
 
 
-def _poolers_on(probe: Mapping) -> Iterator[_Found]:
+def _poolers_on(probe: HostProbe) -> Iterator[_Found]:
     programs = {tuple(one["ports"]): one["program"] for one in probe["servers"] if one["program"] in _POOLING}
     for ports, program in programs.items():
         yield _Found(PoolerHost(probe, list(ports)), _console_of(probe, ports) if program == PGBOUNCER else None)
 
 
-def _console_of(probe: Mapping, ports: Sequence[int]) -> str | None:
+def _console_of(probe: HostProbe, ports: Sequence[int]) -> str | None:
     """Where the collection reaches the pooler that listens on ``ports``. The loopback of another host it does not."""
     is_here = probe.get("is_local") and current_route().is_straight
     for address, port in map(split, probe["listening"]):

@@ -22,6 +22,7 @@ from ...refusal import CODES, Refusal
 from ...run.operation import Result
 from ...stores.bound_changes import another_number, require_in_time
 from ...stores.lock import describe
+from ...stores.record import record_in
 from ...timelock.servers import in_common
 from .rollback import require_answer
 from .start_proofs import Evidence, Start, proved
@@ -133,7 +134,7 @@ def ts_of(plan: ServicePlan, store: Result, fresh: int | None = None) -> int:
     must be the one that the run wrote its intent into.
     """
     lost = store["state"] == ACTIVE and was_on_timelock(plan)
-    later_identity((store["record"] or {}).get("identity") or {}, store["identity"])
+    later_identity(record_in(store).get("identity") or {}, store["identity"])
     ts = number_of(store, plan.repairing)
     wrong = contradiction(store, store["record"], fresh, lost)
     if wrong:
@@ -174,7 +175,7 @@ def prove_handover(plan: ServicePlan, store: Result, expected: Result, fresh: in
     wrong = behind(store, None, fresh)
     if wrong:
         raise wrong
-    record, (run_id, epoch) = store["record"] or {}, _lock(store)
+    record, (run_id, epoch) = record_in(store), _lock(store)
     if (run_id, epoch) != _lock(expected):
         found = f"The service is held by {describe(record.get('holder'))} since TS was read."
         raise Refusal("operator-lock-lost", found)
@@ -207,7 +208,7 @@ def require_logged(plan: ServicePlan, log: list[str], log_before: list[str], ts:
 
 def _lock(store: Result) -> tuple[str | None, int | None]:
     """Who had the lock when the store was read: the run, and its epoch."""
-    record = store["record"] or {}
+    record = record_in(store)
     return (record.get("holder") or {}).get("run_id"), record.get("epoch")
 
 

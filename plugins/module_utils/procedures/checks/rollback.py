@@ -14,6 +14,7 @@ from ...planning.service_plan import ServicePlan
 from ...refusal import Refusal
 from ...run.operation import Result
 from ...stores.lock import describe
+from ...stores.record import Document, record_in
 
 
 def require_answer(result: Result, key: str, code: str) -> None:
@@ -23,7 +24,7 @@ def require_answer(result: Result, key: str, code: str) -> None:
         raise Refusal(result.get("code") or code, found, result.get("do"))
 
 
-def require_same_procedure(document: Result, direction: str) -> None:
+def require_same_procedure(document: Document, direction: str) -> None:
     """With the lock taken, refuse if the record's ``document`` has an unfinished run in another direction.
 
     The plan checks this too, but another run may have held the service between the plan and the lock.
@@ -54,7 +55,7 @@ def require_above_known(plan: ServicePlan, fresh: int, code: str) -> None:
 
 def require_given_back(plan: ServicePlan, store: Result, restored: int | str, guard: tuple[str, int]) -> None:
     """Refuse unless the bound is live, guarded and not below the ``restored`` one, and ``guard`` has the lock still."""
-    record = store["record"] or {}
+    record = record_in(store)
     if not store["guarded"] and not (store["state"] == ACTIVE and plan.store == ACTIVE):
         raise Refusal("bound-moved", f"The store is {store['state']}, with bound {store['bound']}: it is not live.")
     if int(store["bound"]) < int(restored):

@@ -19,6 +19,7 @@ from ...planning.procedures.rollback import AWAY
 from ...planning.service_plan import ServicePlan
 from ...planning.starts import Standing, Starts, decide_starts
 from ...run.operation import Result
+from ...stores.record import Document, record_in
 from ..checks.migration import number_of, was_on_timelock
 from ..given import Given
 from ..results import Decision, Lock
@@ -80,7 +81,7 @@ def decide_by_store(
         if number_of(store) < _highest_read(plan, expected):
             return IS_OLDER
         # A node that was started to migrate itself may do so at any moment.
-        if (store["record"] or {}).get("own_migration"):
+        if record_in(store).get("own_migration"):
             return MAY_MIGRATE_ITSELF
         return IS_ACTIVE_AGAIN if _may_be_on_timelock(plan, starts) else PUT_BACK
     if store["state"] == INVALIDATED and not store["code"]:
@@ -121,7 +122,7 @@ def decide_by_step(plan: ServicePlan | None, lock: Lock | None, step: str, direc
     return HALF_RENAMED if (direction if began == MIGRATE else began) == RENAME else HALF_ROLLED_BACK
 
 
-def _may_be_overtaken(plan: ServicePlan, document: Result) -> bool:
+def _may_be_overtaken(plan: ServicePlan, document: Document) -> bool:
     """Whether a node may have got its new file after the ``plan`` read it.
 
     Another run may have held the service before this run took the lock and read the ``document``. An unfinished run

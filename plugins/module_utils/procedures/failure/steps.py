@@ -12,8 +12,9 @@ from ...operations.timestamp_restore import timestamp_restore
 from ...planning.course import MIGRATE, NEW_LIST
 from ...planning.starts import UNKNOWN
 from ...run.operation import Failed, Result, went_wrong
+from ...stores.record import Document
 from ..checks.migration import why_failed
-from ..coordinator import Coordinator, ask_timelock, lock_arguments, update_record
+from ..coordinator import Coordinator, ask_timelock, lock_arguments, release, update_record
 from ..given import Given
 from ..migrate import invalidate, record_end
 from ..results import Decision, Forwarded, Invalidated, Left, Released
@@ -62,7 +63,7 @@ def let_back(caller: Coordinator, given: Given) -> Decision:
     if chosen.way != PUT_BACK or known.direction == NEW_LIST:
         return chosen
     try:
-        update_record(caller, known, changes=sides_to_record(given, chosen.nodes, known.origin))
+        update_record(caller, known, sides_to_record(given, chosen.nodes, known.origin))
     except Failed:
         as_planned = {given.plan.sides.get(node, UNKNOWN) for node in chosen.nodes}
         if given.bound.ts or given.idle_so_far.nodes or not as_planned <= {known.origin, UNKNOWN}:
@@ -82,7 +83,7 @@ def give_up(caller: Coordinator, given: Given) -> Invalidated:
 
 def unlock(caller: Coordinator, given: Given) -> Released:
     """Release the lock of the failed run. The rollback takes it with a new epoch, which ends any late start."""
-    return Released.of(update_record(caller, given.known, "released", changes=sides_to_record(given)))
+    return release(caller, given.known, sides_to_record(given))
 
 
 def leave(caller: Coordinator, given: Given) -> Left:
@@ -94,16 +95,16 @@ def leave(caller: Coordinator, given: Given) -> Left:
     try:
         if known.direction == NEW_LIST:
             if state == PUT_BACK:
-                update_record(caller, known, "released")
+                release(caller, known, {})
         elif state == HALF_RENAMED and not chosen.turns_back and _all_are_switched(given):
             left.words = f"every node has the namespace {known.namespace}"
             record_end(caller, given, given.read_back)
         elif chosen.way in _RECORDED or (known.direction != MIGRATE and chosen.way != UNTOUCHED):
-            changes = {"unfinished": not left.as_it_was, "outcome": left.words}
+            changes: Document = {"unfinished": not left.as_it_was, "outcome": left.words}
             # The run tells no further node to start, so those that it has not told are still held and gone.
             has_tried = given.failure.step in FIRST_STARTS and chosen.way != PUT_BACK
             changes.update(sides_to_record(given) if has_tried else {})
-            update_record(caller, known, "released" if left.as_it_was else "noted", changes=changes)
+            update_record(caller, known, changes, "released" if left.as_it_was else "noted")
     except Failed as failed:
         # A record that cannot be written changes nothing about the nodes, unless another run has taken them over.
         if state == IS_INVALIDATED and failed.result.get("code") == _LOCK_LOST:

@@ -10,6 +10,7 @@ import json
 from collections import Counter
 from dataclasses import dataclass
 
+from ...identity import Identity
 from ...refusal import Refusal
 from .connection import CassandraConnection, NotUnderstood
 
@@ -44,7 +45,7 @@ def nodes_by_datacentre(connection: CassandraConnection) -> dict:
     return dict(Counter(row["data_center"] for row in own + others if row["data_center"]))
 
 
-def cluster(connection: CassandraConnection) -> dict:
+def cluster(connection: CassandraConnection) -> Identity:
     """The name of the cluster and the ids of its nodes."""
     [row] = connection.look("SELECT cluster_name, partitioner FROM system.local")
     return {

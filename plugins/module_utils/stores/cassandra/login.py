@@ -20,6 +20,7 @@ from ...proofs import Guard
 from ...refusal import Refusal
 from .. import lock
 from ..interface import LoginState
+from ..record import Grants
 from . import cluster as cassandra_cluster
 from .connection import CassandraConnection, NotUnderstood
 from .record import CassandraRecord
@@ -27,8 +28,6 @@ from .rights import RECORD_KEYSPACE, missing_power, place, quoted
 from .trial import PAUSE_SECONDS, CassandraTrial
 
 SETTLE_SECONDS = 20
-TAKEN = "taken"
-"""The record's key for what was revoked from each login: ``roles``, and ``rights`` by resource."""
 
 _ROLES, _PERMISSIONS = "system_auth.roles", "system_auth.role_permissions"
 
@@ -174,7 +173,7 @@ class CassandraLogins:
                 names += role.member_of
         return found
 
-    def _held(self, role: _Role) -> dict:
+    def _held(self, role: _Role) -> Grants:
         """The rights of a role that reach the keyspace. Every membership in another role counts."""
         own = f"data/{self._keyspace}"
         rights = {
@@ -189,16 +188,16 @@ class CassandraLogins:
         keyspaces = {resource.split("/")[1] for resource in resources} - {self._keyspace, RECORD_KEYSPACE}
         return sorted(name for name in keyspaces if name != "system" and not name.startswith("system_"))
 
-    def _taken(self, login: str) -> dict | None:
+    def _taken(self, login: str) -> Grants | None:
         return self._all_taken().get(login)
 
-    def _all_taken(self) -> dict:
+    def _all_taken(self) -> dict[str, Grants]:
         record = self._record.read()
-        return (record and record.document.get(TAKEN)) or {}
+        return (record and record.document.get("taken")) or {}
 
-    def _note(self, login: str, taken: dict | None, guard: Guard) -> None:
+    def _note(self, login: str, taken: Grants | None, guard: Guard) -> None:
         others = {name: one for name, one in self._all_taken().items() if name != login}
-        self._record.note(guard, {TAKEN: {**others, **({login: taken} if taken else {})}}, release=False)
+        self._record.note(guard, {"taken": {**others, **({login: taken} if taken else {})}}, release=False)
 
     def _takings(self, login: str) -> list:
         held = self._held(self._require(login, everywhere=True))
@@ -207,7 +206,7 @@ class CassandraLogins:
             *(f"REVOKE {quoted(name)} FROM {quoted(login)}" for name in held["roles"]),
         ]
 
-    def _givings(self, login: str, taken: dict | None) -> list:
+    def _givings(self, login: str, taken: Grants | None) -> list:
         """The GRANTs still needed to restore ``taken``. Tables and roles that no longer exist are skipped."""
         if not taken:
             return []
@@ -293,11 +292,11 @@ class CassandraLogins:
             time.sleep(PAUSE_SECONDS)
 
 
-def _is_shut_out(role: _Role, held: dict) -> bool:
+def _is_shut_out(role: _Role, held: Grants) -> bool:
     return not (role.may_log_in or held["roles"] or held["rights"])
 
 
-def _both(held: dict, taken: dict | None) -> dict:
+def _both(held: Grants, taken: Grants | None) -> Grants:
     taken = taken or {"roles": [], "rights": {}}
     rights = {
         resource: sorted({*held["rights"].get(resource, ()), *taken["rights"].get(resource, ())})

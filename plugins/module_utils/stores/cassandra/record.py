@@ -80,10 +80,10 @@ class CassandraRecord:
         return self._settled(attempt)
 
     def note(self, guard: Guard, changes: Document, release: bool) -> Record:
-        """See Store.note. A repeated release by the same guard succeeds without a change."""
+        """See Store.note."""
 
         def attempt(before: Record | None) -> Record | None:
-            if release and before and not before.holder and before.document.get("released") == lock.released_by(guard):
+            if release and lock.is_released_by(before, guard):
                 return before
             lock.require_guard(before, guard)
             after = lock.noted(before, guard, changes, release)
@@ -208,7 +208,7 @@ def _shown(replication: dict) -> str:
     return "{" + ", ".join(f"'{name}': '{value}'" for name, value in replication.items()) + "}"
 
 
-def _text(value: dict | None) -> str | None:
+def _text(value: Holder | Document | None) -> str | None:
     return None if value is None else json.dumps(value, sort_keys=True)
 
 

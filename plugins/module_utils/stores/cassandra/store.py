@@ -10,6 +10,7 @@ import re
 import time
 
 from ...bound import ABSENT, ACTIVE, AMBIGUOUS, INVALIDATED, StoreState
+from ...identity import Identity
 from ...proofs import Guard
 from ...refusal import Refusal
 from .. import lock
@@ -38,6 +39,7 @@ from ..interface import (
     unseen,
 )
 from ..record import Document, Holder, Record
+from ..session_names import Session, SessionView
 from . import cluster as cassandra_cluster, punch as cassandra_punch, row as cassandra_row, thrift as cassandra_thrift
 from .connection import THRIFT_PORT, CassandraConnection, NotUnderstood, Unsettled
 from .login import CassandraLogins
@@ -70,7 +72,7 @@ class CassandraStore(Store):
     def close(self) -> None:
         self._connection.close()
 
-    def identity(self) -> dict:
+    def identity(self) -> Identity:
         return {
             "type": "cassandra",
             **cassandra_cluster.cluster(self._connection),
@@ -129,15 +131,11 @@ class CassandraStore(Store):
     def filled_table(self) -> str | None:
         return cassandra_cluster.filled_table(self._connection, self._keyspace)
 
-    def sessions(self, ignore: list) -> list:
+    def sessions(self) -> list[Session]:
         is_own = self._connection.tells_own()
-        return [
-            client
-            for client in cassandra_cluster.cql_clients(self._connection)
-            if not is_own(client) and {"user": client["user"], "application": client["application"]} not in ignore
-        ]
+        return [client for client in cassandra_cluster.cql_clients(self._connection) if not is_own(client)]
 
-    def session_view(self) -> dict:
+    def session_view(self) -> SessionView:
         return {
             "complete": False,
             "own": [{"address": address, "port": port} for address, port in self._connection.own_addresses()],

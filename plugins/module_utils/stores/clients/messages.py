@@ -7,9 +7,9 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 
-from ..session_names import own_name
+from ..session_names import LockHolder, Session, SessionName, own_name
 from .poolers import GROUP
 
 _FIND_IT = "As root on the machine with that address, ss -tnp shows which process has that port. Stop it."
@@ -33,7 +33,7 @@ AWAIT_THE_LOCK = (
 )
 
 
-def named_like_nodes(sessions: Sequence[Mapping], names: Sequence[Mapping]) -> list:
+def named_like_nodes(sessions: Sequence[Session], names: Sequence[SessionName]) -> list[Session]:
     """The ``sessions`` that have one of the nodes' ``names``: a ``user``, and how the ``application`` begins."""
     return [
         one
@@ -42,11 +42,11 @@ def named_like_nodes(sessions: Sequence[Mapping], names: Sequence[Mapping]) -> l
     ]
 
 
-def advice(sessions: Sequence[Mapping], names: Sequence[Mapping], ignored: Sequence[Mapping]) -> str:
+def advice(sessions: Sequence[Session], names: Sequence[SessionName], ignored: Sequence[SessionName]) -> str:
     """What to do about ``sessions``. The line to paste keeps what is ``ignored`` already, and never hides a node."""
     named = [one for one in sessions if one["user"]]
     nodes = named_like_nodes(named, names)
-    others = [{**one, "application": own_name(one["application"])} for one in named if one not in nodes]
+    others: list[Session] = [{**one, "application": own_name(one["application"])} for one in named if one not in nodes]
     said = [
         _FIND_IT,
         _LIKE_A_NODE if nodes else "",
@@ -56,7 +56,7 @@ def advice(sessions: Sequence[Mapping], names: Sequence[Mapping], ignored: Seque
     return " ".join(filter(None, said))
 
 
-def ignore_entries(sessions: Sequence[Mapping]) -> str:
+def ignore_entries(sessions: Sequence[SessionName]) -> str:
     """The value of timelock_ignore_sessions that names ``sessions``, as YAML on one line."""
     each = (f"{{user: {_quoted(one['user'])}, application: {_quoted(one['application'])}}}" for one in sessions)
     return f"[{', '.join(dict.fromkeys(each))}]"
@@ -68,7 +68,7 @@ def _quoted(text: str) -> str:
     return tag + ("'" + text.replace("'", "''") + "'" if text.isprintable() else json.dumps(text))
 
 
-def describe_lock_holders(locks: Sequence[Mapping]) -> str:
+def describe_lock_holders(locks: Sequence[LockHolder]) -> str:
     """Who holds ``locks``, as text."""
     return "; ".join(
         f"process {one['pid']} of {one['user']} ({one['application'] or 'no name'})"

@@ -6,20 +6,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from datetime import datetime
 from typing import NamedTuple
 
 from ...addresses import spelled
+from ...arguments import Kvs
 from ...printable import brief
 from ...refusal import Refusal
-from ..postgres.connection import APPLICATION_NAME, CONNECT_TIMEOUT_SECONDS, patience
-from ..postgres.parameters import environment, parameters_of
-from ..session_names import is_named
+from ..postgres.connection import patience
+from ..postgres.parameters import APPLICATION_NAME, environment, parameters_of
+from ..session_names import Session, SessionName, is_named
 
 try:
     import psycopg
-    from psycopg.rows import dict_row
+    from psycopg.rows import DictRow, dict_row
 except ImportError:
     pass  # The store was opened before, which refuses without the library.
 
@@ -29,14 +29,14 @@ _CONSOLE = "pgbouncer"
 class Console(NamedTuple):
     """What one PgBouncer has of one database.
 
-    ``clients`` are as in Store.sessions, without our own. ``pids`` are the server's processes that it is connected to.
+    ``clients`` are without our own. ``pids`` are the server's processes that it is connected to.
     """
 
-    clients: list[dict]
+    clients: list[Session]
     pids: set[int]
 
 
-def read_console(kvs: Mapping, server: str, database: str) -> Console:
+def read_console(kvs: Kvs, server: str, database: str) -> Console:
     """The lists of the PgBouncer at ``server`` (host:port), under each name that it has for ``database``.
 
     Raises Refusal: ``kvs-denied`` if it lacks the login among its stats_users, else ``kvs-unreachable``.
@@ -50,7 +50,7 @@ def read_console(kvs: Mapping, server: str, database: str) -> Console:
     # A database of the fallback (*) leaves that list if it looks idle while a client is logging in.
     names |= {database} - {one["name"] for one in databases}
     now = max(map(_since, clients))
-    ours = [{"user": kvs["user"], "application": APPLICATION_NAME}]
+    ours = [SessionName(user=kvs["user"], application=APPLICATION_NAME)]
     sessions = [_session(one, now) for one in clients if one["database"] in names]
     return Console(
         [one for one in sessions if not is_named(one, ours)],
@@ -58,14 +58,8 @@ def read_console(kvs: Mapping, server: str, database: str) -> Console:
     )
 
 
-def _shown(kvs: Mapping, server: str, *lists: str) -> list[list[dict]]:
-    parameters = {
-        **parameters_of({**kvs, "hosts": [server], "database": _CONSOLE}),
-        "application_name": APPLICATION_NAME,
-        "client_encoding": "UTF8",
-        "connect_timeout": CONNECT_TIMEOUT_SECONDS,
-        "gssencmode": "disable",
-    }
+def _shown(kvs: Kvs, server: str, *lists: str) -> list[list[DictRow]]:
+    parameters = parameters_of({**kvs, "hosts": [server], "database": _CONSOLE})
     try:
         with environment.unheard():
             connection = psycopg.connect(psycopg.conninfo.make_conninfo("", **parameters), autocommit=True)
@@ -85,12 +79,12 @@ def _useless(server: str, why: str) -> Refusal:
     return Refusal("kvs-unreachable", f"The pooler at {server} gives no list of its clients: {why}.")
 
 
-def _since(client: Mapping) -> datetime:
+def _since(client: DictRow) -> datetime:
     """By the pooler's clock, in whole seconds. Our own connection is the newest, and so tells the time there."""
     return datetime.fromisoformat(client["connect_time"][:19])
 
 
-def _session(client: Mapping, now: datetime) -> dict:
+def _session(client: DictRow, now: datetime) -> Session:
     is_local = client["addr"] == "unix"
     return {
         "user": client["user"],

@@ -2,18 +2,18 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The clients of a PostgreSQL database behind a pooler: the pooler's clients, and whoever goes past it.
-
-A probe is as in clients.sessions, with the ``servers`` of its host.
-"""
+"""The clients of a PostgreSQL database behind a pooler: the pooler's clients, and whoever goes past it."""
 
 from __future__ import annotations
 
 import ipaddress
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import NamedTuple, TypedDict
 
 from ...addresses import split
+from ...look import Ends
+from ...proofs import Stamp
+from ..session_names import DatabaseServer, Session
 
 GROUP = "postgres_poolers"
 PGBOUNCER = "pgbouncer"
@@ -33,14 +33,41 @@ class Pooler(TypedDict, total=False):
     """The ``ports`` and ``consoles`` of the database's other poolers, which no node is seen to use. Since 0.4.0."""
 
 
+class Listener(TypedDict):
+    """A process that serves on a host's ports, as kvs_sockets_info describes it among its ``servers``."""
+
+    program: str
+    ports: list[int]
+    onward: list[str]
+    beside_postgres: bool
+
+
+class HostProbe(TypedDict, total=False):
+    """What kvs_sockets_info has seen on a ``host`` of the inventory, or why it has ``failed``."""
+
+    host: str
+    address: str
+    """That in the inventory."""
+    failed: str | None
+    sockets: list[Ends]
+    listening: list[str]
+    addresses: list[str]
+    taken: Stamp
+    pooler: bool
+    """Whether the host is one of PostgreSQL's poolers. Only such a one has ``servers``."""
+    servers: list[Listener]
+    is_local: bool
+    """Whether such a host is the controller itself."""
+
+
 class PoolerHost(NamedTuple):
     """The probe of a host, and the ports that a pooler serves there."""
 
-    probe: Mapping
-    ports: Sequence[int]
+    probe: HostProbe
+    ports: list[int]
 
     @property
-    def processes(self) -> list[Mapping]:
+    def processes(self) -> list[Listener]:
         return [one for one in self.probe["servers"] if set(one["ports"]) & set(self.ports)]
 
     @property
@@ -49,7 +76,7 @@ class PoolerHost(NamedTuple):
         return not self.processes and any(split(end)[1] in self.ports for end in self.probe["listening"])
 
     @property
-    def clients(self) -> list[dict]:
+    def clients(self) -> list[Session]:
         """The connections to the pooler, as sessions. Any port of its processes may lead to the database."""
         ports = {*self.ports}.union(*(one["ports"] for one in self.processes))
         ends = [
@@ -57,7 +84,7 @@ class PoolerHost(NamedTuple):
         ]
         return [{"user": "", "application": "", "address": end[0], "port": end[1], "at": at} for end, at in ends]
 
-    def owns(self, session: Mapping, server: Mapping) -> bool:
+    def owns(self, session: Session, server: DatabaseServer) -> bool:
         """Whether ``session`` is the pooler's. It opens sessions at any time, and a probe shows no younger one."""
         if any(is_held_by(one, self.probe, session, server) for one in self.processes):
             return True
@@ -67,30 +94,30 @@ class PoolerHost(NamedTuple):
 
 
 class Clients(NamedTuple):
-    """``sessions`` as in clients.sessions, the ``hosts`` that were looked at, and sentences on those ``unseen``."""
+    """The ``sessions``, the ``hosts`` that were looked at, and sentences on those ``unseen``."""
 
-    sessions: list[dict]
+    sessions: list[Session]
     hosts: list[PoolerHost]
     unseen: list[str]
 
 
-def ports_of(pooler: Mapping) -> dict[str, list[int]]:
+def ports_of(pooler: Pooler) -> dict[str, list[int]]:
     """The ports of ``pooler`` and of its spare ones, by their hosts."""
     own, spare = pooler["ports"], pooler.get("spare", {}).get("ports", {})
     return {host: sorted({*own.get(host, []), *spare.get(host, [])}) for host in {**own, **spare}}
 
 
-def without_spare_poolers(pooler: Mapping | None) -> dict | None:
+def without_spare_poolers(pooler: Pooler | None) -> Pooler | None:
     """``pooler`` without its spare ones; None if the nodes use none."""
-    own = {key: value for key, value in (pooler or {}).items() if key != "spare"}
+    own = (pooler or Pooler()).copy()
+    own.pop("spare", None)
     return own if any(own.values()) else None
 
 
-def clients_behind(pooler: Mapping, told: Sequence[dict], probes: Sequence[Mapping], server: Mapping) -> Clients:
-    """The sessions among ``told`` that are not the pooler's own, and the connections to the pooler.
-
-    ``server`` has the database's ``address``, and in ``taken`` the stamp at which it had ``told`` its sessions.
-    """
+def clients_behind(
+    pooler: Pooler, told: Sequence[Session], probes: Sequence[HostProbe], server: DatabaseServer
+) -> Clients:
+    """The sessions among ``told`` that are not the pooler's own, and the connections to the pooler."""
     by_name = {probe["host"]: probe for probe in probes if probe.get("pooler")}
     hosts, unseen = [], []
     for name, ports in ports_of(pooler).items():
@@ -117,7 +144,7 @@ def clients_behind(pooler: Mapping, told: Sequence[dict], probes: Sequence[Mappi
     return Clients(direct + pooled, hosts, unseen)
 
 
-def is_held_by(process: Mapping, probe: Mapping, session: Mapping, server: Mapping) -> bool:
+def is_held_by(process: Listener, probe: HostProbe, session: Session, server: DatabaseServer) -> bool:
     """Whether ``session`` is one that the ``process`` on the host of ``probe`` has opened.
 
     A local socket has no address to compare. AtlasDB's driver cannot use one, and PgBouncer on the database's host can.

@@ -2,11 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Other clients' sessions at a key-value service, from its own list and from the sockets on its hosts.
-
-A look is a result of kvs_sockets_info with ``host`` (its name), ``address`` (from the inventory), and ``failed`` (why
-the look failed, a sentence or None). It has ``pooler`` if the host is one of PostgreSQL's poolers.
-"""
+"""Other clients' sessions at a key-value service, from its own list and from the sockets on its hosts."""
 
 from __future__ import annotations
 
@@ -18,7 +14,7 @@ from ...proofs import stamp_now
 from ...refusal import Refusal
 from ..interface import Store
 from ..session_names import is_named
-from .poolers import clients_behind, ports_of
+from .poolers import HostProbe, Pooler, clients_behind, ports_of
 
 if TYPE_CHECKING:
     from .pgbouncer import Console
@@ -29,23 +25,23 @@ NODES = "nodes"
 """Where the service's sessions are seen: by the store itself, on its hosts, or on the service's own hosts."""
 
 
-def sessions_of(store: Store, ignore: list, looks: list, pooler: dict | None = None) -> dict:
+def sessions_of(store: Store, ignore: list, looks: Sequence[HostProbe], pooler: Pooler | None = None) -> dict:
     """``sessions`` (see Store.sessions) and ``view``: ``kind``, ``addresses``, ``ports``, ``hosts`` and ``unseen``.
 
     A session known only by its socket has an empty ``user`` and ``application``, and the server's endpoint in ``at``.
     ``hosts`` names the hosts whose look counts. ``unseen`` has sentences on the hosts that were not inspected.
-    ``ignored`` are the sessions that ``ignore`` names. PostgreSQL adds ``server``, see postgres_server.session_view,
-    and may be behind a ``pooler``, see clients.poolers.
+    ``ignored`` are the sessions that ``ignore`` names. PostgreSQL adds ``server``, a DatabaseServer, and may be
+    behind a ``pooler``.
     """
     view = store.session_view()
     if view["complete"]:
         nowhere = {"kind": STORE, "addresses": [], "ports": [], "hosts": [], "unseen": []}
-        seen = {**_sorted_out(store.sessions([]), ignore), "view": nowhere}
+        seen = {**_sorted_out(store.sessions(), ignore), "view": nowhere}
         seen["server"] = {**view.get("server", {}), "taken": stamp_now()}
         return {**seen, **behind(pooler, seen, looks, [])} if pooler else seen
     addresses = sorted(spelled(address) for address in view["addresses"])
     place = {"addresses": addresses, "ports": view["ports"]}
-    told = [{**session, "address": spelled(session["address"])} for session in store.sessions([])]
+    told = [{**session, "address": spelled(session["address"])} for session in store.sessions()]
     seen = _sorted_out(told, ignore)
     looks = [look for look in looks if not (look.get("pooler") and look["failed"])]
     counting = [look for look in looks if _covered(look, place)]
@@ -63,7 +59,7 @@ def _sorted_out(told: list, ignore: list) -> dict:
     return {"sessions": [one for one in told if one not in ignored], "ignore": ignore, "ignored": ignored}
 
 
-def behind(pooler: dict, seen: Mapping, looks: Sequence[Mapping], entries: Sequence[str]) -> dict:
+def behind(pooler: Pooler, seen: Mapping, looks: Sequence[HostProbe], entries: Sequence[str]) -> dict:
     """The ``sessions`` and the ``view`` of what was ``seen`` at PostgreSQL, if it is behind ``pooler``.
 
     ``entries`` are the endpoints by which nodes reach it, which may be those of a load balancer.
@@ -112,7 +108,7 @@ def _key(session: dict) -> tuple:
     return (session["address"], session["port"])
 
 
-def _covered(look: dict, place: dict) -> set:
+def _covered(look: HostProbe, place: dict) -> set:
     """The addresses of the cluster whose sockets a look shows.
 
     The host's listening addresses, its own addresses and its inventory address all count, since nothing listens while
@@ -124,7 +120,7 @@ def _covered(look: dict, place: dict) -> set:
     return set(place["addresses"]) & (listening | set(look["addresses"]) | {look["address"]})
 
 
-def _sessions(look: dict, place: dict) -> list:
+def _sessions(look: HostProbe, place: dict) -> list:
     """The connections to the cluster that a look shows.
 
     A server that listens on all addresses is reachable at every address of its host, not only the advertised one.
@@ -142,7 +138,7 @@ def _sessions(look: dict, place: dict) -> list:
     return found
 
 
-def _unseen(looks: list, place: dict) -> list:
+def _unseen(looks: Sequence[HostProbe], place: dict) -> list:
     covered = set().union(*(_covered(look, place) for look in looks))
     missing = [address for address in place["addresses"] if address not in covered]
     if not missing:

@@ -14,6 +14,7 @@ import time
 from contextlib import contextmanager
 from functools import partial
 
+from ...identity import Identity
 from ...printable import brief
 from ...refusal import Refusal
 from ...route import with_route_obstacle
@@ -28,8 +29,6 @@ try:
 except ImportError:
     psycopg = None
 
-APPLICATION_NAME = "atlasdb.timelock"
-CONNECT_TIMEOUT_SECONDS = 5
 LOCK_TIMEOUT_SECONDS = 5
 ANSWER_SECONDS = 20
 SETTLE_SECONDS = 30
@@ -277,17 +276,11 @@ class PostgresConnection:
     def _connect(self):
         parameters = {
             **parameters_of(self._kvs),
-            "application_name": APPLICATION_NAME,
-            # A database without an encoding (SQL_ASCII) would otherwise return every name as bytes.
-            "client_encoding": "UTF8",
-            "connect_timeout": CONNECT_TIMEOUT_SECONDS,
             # A lost connection must be noticed within the window, not after the system's two hours.
             "keepalives_idle": 5,
             "keepalives_interval": 2,
             "keepalives_count": 3,
             "tcp_user_timeout": 15000,
-            # With a Kerberos ticket in the environment libpq would encrypt by GSSAPI, and verify no certificate.
-            "gssencmode": "disable",
         }
         try:
             with environment.unheard():
@@ -448,7 +441,7 @@ def as_itself(cursor) -> None:
     cursor.execute("SET LOCAL ROLE NONE")
 
 
-def server_of(cursor) -> dict:
+def server_of(cursor) -> Identity:
     """The server's ``system_identifier`` and ``timeline``. If one is withheld, when the server has ``started``."""
     told = {"system_identifier": value_of(cursor, SYSTEM), "timeline": value_of(cursor, TIMELINE)}
     if None in told.values():

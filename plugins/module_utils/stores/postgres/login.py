@@ -71,20 +71,6 @@ def put(cursor, login: str, enabled: bool) -> None:
     cursor.execute(statement.format(sql.Identifier(login)))
 
 
-def end_sessions(cursor, login: str) -> list:
-    """Terminate the role's sessions in this database, and return them in the form of Store.sessions."""
-    cursor.execute(
-        "SELECT usename, coalesce(application_name, ''), coalesce(host(client_addr), ''), client_port,"
-        " pg_terminate_backend(pid) FROM pg_stat_activity"
-        " WHERE datname = current_database() AND usename = %s AND pid <> pg_backend_pid()",
-        (login,),
-    )
-    return [
-        {"user": user, "application": application, "address": address, "port": port}
-        for user, application, address, port, _told in cursor.fetchall()
-    ]
-
-
 def missing_use(cursor, schema: str, old: str, looker: str) -> list:
     """The statements that would let this login use the tables in ``schema`` as their owner does, and make others there.
 

@@ -13,10 +13,14 @@ import os
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
+from typing import Literal
 
+from ...arguments import Kvs
 from ...refusal import Refusal
 from ...route import current_route
 
+APPLICATION_NAME = "atlasdb.timelock"
+CONNECT_TIMEOUT_SECONDS = 5
 DEFAULT_PORT = 5432
 VERIFYING = ("verify-ca", "verify-full")
 _NO_FILE = "/dev/null/none"
@@ -25,7 +29,7 @@ _NO_FILE = "/dev/null/none"
 _COPY_IT = "Copy it to the controller, and name it there with {} in atlasdb_kvs_overrides."
 
 
-def hosts_of(kvs: dict) -> list[tuple[str, int]]:
+def hosts_of(kvs: Kvs) -> list[tuple[str, int]]:
     """Host and port of each of ``kvs.hosts``: ``host``, ``host:port``, ``[v6]:port``, or an IPv6 address alone.
 
     Raises Refusal ``config-invalid`` for an invalid port.
@@ -46,13 +50,13 @@ def hosts_of(kvs: dict) -> list[tuple[str, int]]:
     return found
 
 
-def sslmode_of(kvs: dict) -> str:
+def sslmode_of(kvs: Kvs) -> str:
     """The sslmode of the connection: as strict as the service's, unless the operator has relaxed it."""
     mode = kvs.get("sslmode") or ("verify-full" if kvs.get("ca_path") else "prefer")
     return "require" if mode in VERIFYING and not kvs.get("validate_certs", True) else mode
 
 
-def parameters_of(kvs: dict) -> dict[str, str | int]:
+def parameters_of(kvs: Kvs) -> dict[str, str | int]:
     """Where to connect to, as whom, and how, for psycopg.connect.
 
     Raises Refusal: ``config-invalid`` for an invalid host, ``kvs-unreachable`` for a file missing on this machine.
@@ -88,10 +92,16 @@ def parameters_of(kvs: dict) -> dict[str, str | int]:
         **files,
         "sslcrl": _NO_FILE,
         "passfile": _NO_FILE,
+        "application_name": APPLICATION_NAME,
+        # A database without an encoding (SQL_ASCII) would otherwise return every name as bytes.
+        "client_encoding": "UTF8",
+        "connect_timeout": CONNECT_TIMEOUT_SECONDS,
+        # With a Kerberos ticket in the environment libpq would encrypt by GSSAPI, and verify no certificate.
+        "gssencmode": "disable",
     }
 
 
-def _file(kvs: dict, option: str) -> str:
+def _file(kvs: Kvs, option: Literal["ca_path", "client_cert", "client_key"]) -> str:
     """The path in ``option``, checked to be readable here: a service's configuration names paths on its node."""
     path = kvs[option]
     try:

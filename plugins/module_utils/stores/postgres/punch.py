@@ -35,7 +35,7 @@ def highest(cursor: Cursor, place: Place, name: str) -> int | None:
     now = key_of(int(time.time() * 1000))
     cursor.execute(sql.SQL("SELECT greatest({}, {})::bigint").format(*parts), (now, now))
     ((found,),) = cursor.fetchall()
-    return found
+    return None if found is None else int(found)
 
 
 def rows(cursor: Cursor, place: Place, name: str, times: list[int], count: int) -> list[list[tuple[bytes, int]]]:

@@ -135,9 +135,9 @@ def take_lock(
 
 
 def note(cursor, key: str, guard: Guard, changes: Document, release: bool) -> Record:
-    """See Store.note. A repeated release by the same guard succeeds without a change."""
+    """See Store.note."""
     record = read(cursor, key, keep=True)
-    if release and record and not record.holder and record.document.get("released") == lock.released_by(guard):
+    if release and lock.is_released_by(record, guard):
         return record
     lock.require_guard(record, guard)
     after = lock.noted(record, guard, changes, release)

@@ -9,6 +9,7 @@ from __future__ import annotations
 import time
 
 from ...bound import ACTIVE, INVALIDATED, StoreState
+from ...identity import Identity
 from ...proofs import Guard
 from ...refusal import Refusal
 from .. import lock
@@ -35,13 +36,14 @@ from ..interface import (
     unseen,
 )
 from ..record import Document, Holder, Record
-from ..session_names import describe_sessions
+from ..session_names import Session, SessionView, describe_sessions
 from . import (
     login as postgres_login,
     publications as postgres_publications,
     punch as postgres_punch,
     record as postgres_record,
     server as postgres_server,
+    sessions as postgres_sessions,
     settings as postgres_settings,
     table as postgres_table,
     trial as postgres_trial,
@@ -82,8 +84,8 @@ class PostgresStore(Store):
         postgres_table.require_same(cursor, self._found, self._table)
         return self._found
 
-    def identity(self) -> dict:
-        def look(cursor) -> dict:
+    def identity(self) -> Identity:
+        def look(cursor) -> Identity:
             place = self._place(cursor)
             return {
                 **postgres_server.identity(cursor),
@@ -180,13 +182,13 @@ class PostgresStore(Store):
     def filled_table(self) -> str | None:
         return self._connection.read(lambda cursor: postgres_table.filled_table(cursor, self._login, self._search_path))
 
-    def sessions(self, ignore: list) -> list:
-        return self._connection.read(lambda cursor: postgres_server.sessions(cursor, ignore))
+    def sessions(self) -> list[Session]:
+        return self._connection.read(postgres_sessions.sessions)
 
-    def session_view(self) -> dict:
-        def look(cursor) -> dict:
+    def session_view(self) -> SessionView:
+        def look(cursor) -> SessionView:
             table = self._place(cursor).oid
-            return postgres_server.session_view(cursor, self._hosts, table)
+            return postgres_sessions.session_view(cursor, self._hosts, table)
 
         return self._connection.read(look)
 
@@ -330,7 +332,7 @@ class PostgresStore(Store):
 
         def work(cursor) -> list:
             self._require_guard(cursor, self._place(cursor), guard)
-            return postgres_login.end_sessions(cursor, login)
+            return postgres_sessions.end_sessions(cursor, login)
 
         ended: list = []
         deadline = time.monotonic() + SESSIONS_END_SECONDS

@@ -62,7 +62,7 @@ _UNSEEN = {
 """What is not seen and what follows from that, with each thing that it takes and a statement that tries it."""
 
 
-def rows_of(cursor: Cursor, statement: str, parameters: Any = None) -> list[tuple] | None:
+def rows_of(cursor: Cursor, statement: str, parameters: Any = None) -> list[tuple[Any, ...]] | None:
     """The rows of a query, or None if the server withholds something that it needs. The transaction goes on."""
     # This cursor can send several statements at once.
     asking = psycopg.ClientCursor(cursor.connection)

@@ -16,12 +16,7 @@ from types import MappingProxyType
 from typing import NamedTuple
 
 import yaml
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import (
-    PROCEDURES,
-    STEPS as TITLED,
-    TASKS,
-    steps_for_role,
-)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import PROCEDURES, TASKS, steps_for_role
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import EFFECTS
 
 from lab import playbooks
@@ -69,13 +64,14 @@ class Effect(NamedTuple):
 
 
 TITLE = "{{ timelock_title }}"
+TITLES = {step: title.partition(" ")[2] for way in PROCEDURES for step, title in steps_for_role(way)["titles"].items()}
 EITHER = re.compile(r"\{\{ '([\w/]+)' if .* else '([\w/]+)' \}\}\.yml")
 
 
 @functools.cache
 def _read(file: Path) -> list[dict]:
     """The tasks of a file. One that is a whole step is called as the step, whatever its number is in a run."""
-    return yaml.safe_load(file.read_text().replace(TITLE, TITLED[file.stem].title if file.stem in TITLED else TITLE))
+    return yaml.safe_load(file.read_text().replace(TITLE, TITLES.get(file.stem, TITLE)))
 
 
 def tasks_in(file: Path):

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The steps, of which the role takes what they are called, and their order."""
+"""The steps, and the role's task files that give them their order and their titles."""
 
 from __future__ import annotations
 
@@ -66,12 +66,38 @@ def entries(way):
     return [entry for entry in own if "timelock_step" in entry.get("vars", {})]
 
 
+ROLLBACK = "reverse_configure reverse_restore reverse_start_first reverse_start_others reverse_report"
+NEW_NAMESPACE = "quiet_stop rename_read fast_forward rename_read_back"
+SAFE_ORDER = {
+    "migrate": "prepare stop read fast_forward invalidate put_back read_back restart_first restart_others report",
+    "automated": "prepare stop read fast_forward put_back own_migration restart_others report",
+    "reverse": f"prepare quiet_stop put_back {ROLLBACK}",
+    "turn back": f"give_up prepare_back quiet_stop {ROLLBACK}",
+    "rename": f"prepare {NEW_NAMESPACE} put_back restart_first restart_others rename_report",
+    "rename back": f"give_up prepare_back {NEW_NAMESPACE} restart_first rename_report",
+    "new list": "prepare node_by_node list_report",
+    "rehearse": "prepare stop read try_hold start_as_before rehearsal_report",
+    "rolling": "prepare node_by_node rehearsal_report",
+    steps.GO_BACK: "prepare quiet_stop go_back back_report",
+}
+
+
 @pytest.mark.parametrize("way", steps.PROCEDURES)
-def test_the_file_of_a_way_lists_its_steps_in_their_order_and_by_the_titles_that_a_run_prints(way):
+def test_a_procedure_takes_its_steps_in_the_safe_order_and_ends_by_putting_back_what_has_failed(way):
     taken = [step for step, _parts in groupby(entry["vars"]["timelock_step"] for entry in entries(way))]
-    assert taken == [*steps.PROCEDURES[way], steps.PUT_BACK]
-    titled = {entry["vars"]["timelock_step"]: entry["name"] for entry in entries(way) if entry["name"][0] == "("}
-    assert titled == steps.steps_for_role(way)["titles"]
+    assert taken == [*SAFE_ORDER[way].split(), steps.PUT_BACK]
+    assert steps.steps_of(way) == [step for step in taken if step != steps.PUT_BACK]
+    assert set(taken) <= set(steps.STEPS)
+
+
+@pytest.mark.parametrize("way", steps.PROCEDURES)
+def test_the_titles_of_a_procedure_count_its_steps(way):
+    numbers = [title.split()[0] for title in steps.steps_for_role(way)["titles"].values()]
+    assert numbers == [f"({number}/{len(numbers)})" for number in range(1, len(numbers) + 1)]
+
+
+def test_the_filter_names_the_steps_that_are_included_for_every_node():
+    assert steps.steps_for_role("migrate")["by_all"] == ["prepare", "stop", "restart_first", "restart_others"]
 
 
 @pytest.mark.parametrize("way", steps.PROCEDURES)

@@ -73,7 +73,7 @@ class Postgres:
     def session_view(self):
         return {"complete": True, "server": self._server}
 
-    def sessions(self, _ignore):
+    def sessions(self):
         return self._sessions
 
 

@@ -28,8 +28,8 @@ class Cluster:
     def identity(self):
         return {"cluster_name": "c"}
 
-    def sessions(self, ignore):
-        return [one for one in self.told if {"user": one["user"], "application": one["application"]} not in ignore]
+    def sessions(self):
+        return self.told
 
     def session_view(self):
         return {
