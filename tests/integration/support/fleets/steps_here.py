@@ -105,7 +105,7 @@ class InMemory(World):
             "identity": lambda _store: {**identity, "table_id": self.table_id},
             "corroboration": lambda _store: [{"source": PUNCH_TABLE, "number": one} for _key, one in self.punches],
             "rows_at": lambda _store, times, _count: [self.punches for _time in times],
-            "sessions": lambda _store, _ignore: self.sessions,
+            "sessions": lambda _store: self.sessions,
             "session_view": lambda _store: {"complete": True},
             "missing_rights": lambda _store: [],
             "record_at_risk": lambda _store: None,
