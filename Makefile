@@ -4,7 +4,7 @@ STORE := postgres
 MANAGER :=
 ENTER := source tests/tools/environment.sh
 
-.PHONY: help setup demo test test-all test-long newest races chaos hidden bench benchback benchside benchplan benchkubernetes lint sanity units integration molecule docs model release-data build clean
+.PHONY: help setup demo test test-all test-long newest races chaos hidden bench benchback benchside benchplan benchkubernetes lint sanity units integration molecule docs picture model release-data build clean
 
 help: ## what there is
 	@sed -n 's/^\([a-z-]*\):.* ## /\1\t/p' $(MAKEFILE_LIST) | expand -t 17
@@ -12,7 +12,7 @@ help: ## what there is
 setup: ## an environment in which the playbooks run from this checkout
 	@$(ENTER) demo && python tests/tools/setup_checkout.py
 
-demo: ## migrate two services in a fleet made for it on this machine (STORE=cassandra, STORE=mixed, MANAGER=kubernetes)
+demo: ## migrate two services, one through a killed run, in a fleet made for it (STORE=cassandra, STORE=mixed, MANAGER=kubernetes)
 	@$(ENTER) demo && PYTHONPATH=tests python -m lab demo --store $(STORE) $(MANAGER:%=--manager %)
 
 test: ## whether the product works, in five minutes: style, units, and what a user would ask for
@@ -70,6 +70,9 @@ docs: ## the documentation site, in .build/docs/html
 
 lint sanity units integration molecule docs:
 	@$(ENTER) all && PYTHONPATH=tests/tools python -m checks $@
+
+picture: demo ## the README's picture, of the demo's report; needs chromium
+	@$(ENTER) demo && python tests/tools/report_picture.py
 
 model: ## the model of the handover, by spin; one line for each configuration and each guard
 	@$(ENTER) test && PYTHONPATH=tests/tools python -m checks.model

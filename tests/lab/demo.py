@@ -1,31 +1,39 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Services move to TimeLock under load, and a checker judges every timestamp they took."""
+"""Two services move to TimeLock under load, one through a killed run, and a checker judges every timestamp.
+
+Each command is shown as it is typed, with what it answers.
+"""
 
 from __future__ import annotations
 
 import json
 import os
+import shlex
 import shutil
+import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import replace
 from pathlib import Path
 
-from lab import clusters
-from lab.checker import ServiceReport, check_folder
+from lab import clusters, playbooks, processes
+from lab.checker import check_folder
 from lab.kubernetes import programs
 from lab.kubernetes.cluster import cluster_for_a_while
 from lab.kubernetes.lab import beside, write_inventory
-from lab.kubernetes.shape import STATEFUL_SET, Shape
+from lab.kubernetes.shape import DEPLOYMENT, STATEFUL_SET, Shape
 from lab.kubernetes.workload import Workload
 from lab.lab import Lab, services_named, take_down
 from lab.layout import DEFAULT_VERSION, MANAGERS, POSTGRES
-from lab.playbooks import run_in_steps
 
 LOAD_SECONDS = 3
+CALLBACK = {"ANSIBLE_STDOUT_CALLBACK": "atlasdb.timelock.progress"}
+POINT_OF_NO_RETURN = " 5/9 "
+FIRST_STEP = " 1/9 "
 MIXED = "mixed"
 KUBERNETES = "kubernetes"
 
@@ -45,7 +53,7 @@ def demonstrate(folder: Path, store: str) -> int:
 
 
 def demonstrate_on_kubernetes(folder: Path, store: str) -> int:
-    """The same with one StatefulSet. Raises NotAvailable and RuntimeError when it cannot be had here."""
+    """The same with a StatefulSet and a Deployment. Raises NotAvailable and RuntimeError when it cannot be had here."""
     if store != POSTGRES:
         raise RuntimeError("The demo on Kubernetes has PostgreSQL alone: leave out STORE.")
     return _exit_code(folder, lambda: _on_kubernetes(folder))
@@ -63,83 +71,104 @@ def _exit_code(folder: Path, demonstration: Callable[[], None]) -> int:
 
 
 def _on_hosts(folder: Path, stores: list[str]) -> None:
-    services = services_named(["orders", "users"], 3, list(MANAGERS), DEFAULT_VERSION, stores=stores)
-    placed = " and ".join(f"{service.name} on {clusters.described(service.store)}" for service in services)
-    _say(f"Making a fleet: three TimeLock servers, and the services {placed}, of three nodes each")
-    _migrate(Lab.up(folder, services), "both services to TimeLock. They take")
+    orders, users = services_named(["orders", "users"], 3, list(MANAGERS), DEFAULT_VERSION, stores=stores)
+    _say(
+        f"Making three TimeLock servers, and two services under load: orders (three nodes, "
+        f"{clusters.described(orders.store)}) and users (one node, {clusters.described(users.store)})"
+    )
+    _tell_the_story(Lab.up(folder, [orders, replace(users, leader=False, nodes=users.nodes[:1])]))
 
 
 def _on_kubernetes(folder: Path) -> None:
     _say(f"Starting Kubernetes {programs.VERSION} in namespaces of its own. The first time downloads its programs")
     with cluster_for_a_while(folder / "cluster") as cluster:
-        _say("Making three TimeLock servers, PostgreSQL, and the StatefulSet orders of three pods")
+        _say("Making three TimeLock servers, PostgreSQL, the StatefulSet orders and the Deployment users")
         lab = beside(cluster, folder)
         os.environ.update(cluster.environment())
         cluster.make_namespace("demo")
-        orders = lab.services["orders"] = Workload(cluster, lab, "demo", "orders", Shape(STATEFUL_SET, 3))
-        orders.start()
-        orders.wait_healthy()
-        write_inventory(lab.layout.inventory, lab, [orders])
-        _migrate(lab, "the service to TimeLock. It takes")
+        shapes = {"orders": Shape(STATEFUL_SET, 3), "users": Shape(DEPLOYMENT, 1)}
+        workloads = [Workload(cluster, lab, "demo", name, shape) for name, shape in shapes.items()]
+        for workload in workloads:
+            lab.services[workload.name] = workload
+            workload.start()
+        for workload in workloads:
+            workload.wait_healthy()
+        write_inventory(lab.layout.inventory, lab, workloads)
+        _tell_the_story(lab)
 
 
-def _migrate(lab: Lab, who: str) -> None:
-    _load(lab)
-    _say("plan.yml: says what would be done, and changes nothing")
-    _play(lab, "plan.yml")
-    _say(f"migrate.yml: moves {who} timestamps before and after")
-    _play(lab, "migrate.yml")
-    _load(lab)
-    _say("migrate.yml once more: nothing is left to do")
-    _play(lab, "migrate.yml")
-    _say("status.yml: says where each service is")
-    _play(lab, "status.yml")
+def _tell_the_story(lab: Lab) -> None:
+    lab.load_on()
+    time.sleep(LOAD_SECONDS)
+    _say(f"\n$ cd {os.path.relpath(lab.layout.folder)}")
+    for name, value in CALLBACK.items():
+        _say(f"$ export {name}={value}")
+    _play(lab, "plan")
+    _say("")
+    _play(lab, "migrate", "--limit", "orders")
+    _say("")
+    _play(lab, "migrate", "--limit", "users", kill_at=POINT_OF_NO_RETURN)
+    _say("Killed by the demo (kill -9), past the point of no return. users is down.\n")
+    _play(lab, "resume", "--limit", "users")
     lab.load_off()
-    _say("Checking every timestamp that a node took")
+    _say("\nThe checker reads every timestamp that a node took:")
     _judge(lab)
+    _say(f"\nThe report of the migration: {os.path.relpath(min(lab.layout.reports.glob('*.html')))}")
 
 
 def _say(text: str) -> None:
     print(text, flush=True)
 
 
-def _load(lab: Lab) -> None:
-    lab.load_on()
-    time.sleep(LOAD_SECONDS)
+def _play(lab: Lab, playbook: str, *options: str, kill_at: str | None = None) -> None:
+    """Type a command, and show its answer. With ``kill_at``, kill it as soon as it prints that."""
+    words = ["ansible-playbook", "-i", lab.layout.inventory.name, f"atlasdb.timelock.{playbook}", *options]
+    _say(f"$ {shlex.join(words)}")
+    # The lab ends whatever has its id, and so the workers of a killed run.
+    settings = playbooks.environment(**CALLBACK, **{processes.LAB_VARIABLE: lab.settings.lab_id})
+    with subprocess.Popen(
+        words, cwd=lab.layout.folder, env=settings, text=True,
+        stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+    ) as run:  # fmt: skip
+        for line in run.stdout if playbook == "plan" else _without_the_plan(run.stdout):
+            _say(line.rstrip())
+            if kill_at and kill_at in line:
+                run.kill()
+                return
+    if run.returncode or kill_at:
+        raise DemoFailed(f"{playbook} has ended with the status {run.returncode}{', unkilled' if kill_at else ''}.")
 
 
-def _play(lab: Lab, playbook: str) -> None:
-    if not run_in_steps(lab.layout.inventory, playbook, _log(lab)):
-        raise DemoFailed(f"{playbook} failed: see the end of {_log(lab)}.")
-
-
-def _log(lab: Lab) -> Path:
-    return lab.layout.folder / "demo.log"
+def _without_the_plan(lines: Iterable[str]) -> Iterator[str]:
+    """Every playbook plans first. That is shown again only if the run takes no step."""
+    yield "          (plans again)"
+    plan, rest = [], iter(lines)
+    for line in rest:
+        if FIRST_STEP in line:
+            yield line
+            yield from rest
+            return
+        plan.append(line)
+    yield from plan
 
 
 def _judge(lab: Lab) -> None:
     reports = lab.check()
-    ends = _report_of_the_migration(lab)
+    bounds = _bounds(lab)
     for report in reports:
-        end = ends[report.service]
-        if not report.ok or report.first_after is None or report.first_after <= int(end["ts"]):
+        if not report.ok or report.first_after is None or report.first_after <= bounds[report.service]:
             raise DemoFailed("\n".join(["Timestamps are not what they must be.", *report.lines()]))
-        _say(
-            f"  {report.service}: {report.timestamps} timestamps, none twice and none after a larger one. "
-            f"It was down for {end['outage_seconds']:.1f} s"
-        )
+        _say(f"  {report.service}: {report.timestamps} timestamps, none twice and none after a larger one")
     if {report.service for report in reports} != set(lab.services):
         raise DemoFailed("The checker has not seen every service.")
     _control(lab)
-    _say(f"The report of the migration: {min(lab.layout.reports.glob('*.html'))}")
-    _say(f"What the playbooks said: {_log(lab)}")
 
 
-def _report_of_the_migration(lab: Lab) -> dict:
-    """The services as the first run of migrate.yml left them."""
-    first = min(lab.layout.reports.glob("*.json"))
-    services = json.loads(first.read_text(encoding="utf-8"))["services"]
-    return {name: service["end"] for name, service in services.items()}
+def _bounds(lab: Lab) -> dict[str, int]:
+    """TS of each service, by the reports of the runs."""
+    reports = [json.loads(path.read_text(encoding="utf-8")) for path in sorted(lab.layout.reports.glob("*.json"))]
+    ends = [(name, service["end"]) for report in reports for name, service in report["services"].items()]
+    return {name: int(end["ts"]) for name, end in ends if end["ts"]}
 
 
 def _control(lab: Lab) -> None:
@@ -152,7 +181,7 @@ def _control(lab: Lab) -> None:
         start, end, _lower, _upper = lines[-1].split()
         lines[-1] = f"{start} {end} 1 1"
         falsified.write_text("\n".join(lines) + "\n", encoding="utf-8")
-        caught: list[ServiceReport] = [report for report in check_folder(copy) if not report.ok]
+        caught = [report for report in check_folder(copy) if not report.ok]
     if not caught:
         raise DemoFailed("The checker passes a history in which a timestamp went back.")
-    _say("  With one of them put back, the same check finds it")
+    _say("  With one of them falsified, the same check fails")
