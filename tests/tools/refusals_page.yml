@@ -128,7 +128,7 @@ The nodes' configuration:
     another copy of it, as in a [container](inventory.md#containers). Or somebody rewrote the held file or removed its
     marker. Or a rehearsal saw the service come up in spite of the hold.
 
-Services that share timestamps:
+Where timestamps come from:
   config-remote-timestamps: |
     The configuration has `timestamp` and `lock` blocks: the service takes its timestamps from another service, and has
     no bound of its own. The plan names that service below its table.
@@ -138,8 +138,6 @@ Services that share timestamps:
   service-is-one-instance: |
     Two services have one timestamp table, and one takes its timestamps from the other. They are one AtlasDB instance
     under two names.
-
-Where timestamps come from:
   config-mixed-active: |
     *Plan, status.* Some nodes are configured for TimeLock, and the store is active. As soon as both kinds of nodes run,
     two sources issue timestamps for one service.
@@ -192,8 +190,8 @@ The store:
     *On Cassandra.* The keyspace `atlasdb_timelock` has fewer copies than the service's, so the lock and the numbers of
     a run could be lost. Do both the `ALTER KEYSPACE` and the repair of the message: new copies are empty until then.
   kvs-standby-away: |
-    *Plan, window, on PostgreSQL.* Too few synchronous standbys are connected, or one does not confirm a commit. After the
-    invalidation the nodes stay held. Do not fail over: the primary may be alone with the change.
+    *Plan, window, on PostgreSQL.* Too few synchronous standbys are connected, or one does not confirm a commit. After
+    the invalidation the nodes stay held. Do not fail over: the primary may be alone with the change.
   kvs-published: |
     *On PostgreSQL.* A publication would send a subscriber the new table of records, or in a rollback a column of the
     timestamp table, that it lacks. It would stop there, and its slot would keep all of the server's log. The message
