@@ -19,7 +19,7 @@ PICTURE = ROOT / "docs/images/report.png"
 SIZE = "900,1100"
 # The header names the user and the machine. The picture ends with the first chart.
 ONE_SERVICE = """<style>
-header, footer, figcaption, figure ~ * { display: none; }
+header, footer, figcaption, figure ~ * { display: none !important; }
 section { margin: 0; padding: 0; border: 0; }
 </style></head>"""
 WITHOUT_NETWORK = (
