@@ -14,7 +14,8 @@ from ..module_utils.operations.fleet_plan import fleet_plan, viewpoint_of
 from ..module_utils.planning.checks.reach_checks import is_of_reach
 from ..module_utils.planning.checks.workflow_job import JOB, refuse_job
 from ..module_utils.planning.outputs.plan_lines import hook_warnings, shown_table
-from ..module_utils.planning.plan_file import parse_plan
+from ..module_utils.planning.plan_file import KeptPlan, kept_service, parse_plan
+from ..module_utils.planning.service_plan import PlanResult, ServicePlan, service_plans
 from ..module_utils.printable import printable
 from ..module_utils.proofs import boot_id
 from ..module_utils.refusal import Refusal
@@ -69,7 +70,7 @@ class ActionModule(OperationAction):
         ]
         warnings += report_warnings(task_vars, self._value_of)
         warnings += hook_warnings(self._task.args.get("nodes") or [], result["services"])
-        return {**result, "table": [*shown_table(result), *warnings]}
+        return {**result, "table": [*shown_table(result, bool(self._task.args.get("way_out"))), *warnings]}
 
     def viewpoint(self, task_vars: dict) -> Viewpoint:
         """That of the first workload, whichever host runs the task."""
@@ -105,11 +106,11 @@ class ActionModule(OperationAction):
         return _refused(result, Refusal("delegate-elsewhere", found))
 
 
-def _warn_of_trials(first: Mapping, services: Mapping) -> None:
+def _warn_of_trials(first: KeptPlan, services: Mapping[str, PlanResult]) -> None:
     """Only the ``first`` plan is printed, and no pod has tried TimeLock for that one."""
-    for name, service in services.items():
-        printed = first.get("services", {}).get(name, {}).get("notes", [])
-        for note in filter(is_of_reach, service["notes"]):
+    for name, service in service_plans(services).items():
+        printed = ServicePlan.of(kept_service(first, name)).notes
+        for note in filter(is_of_reach, service.notes):
             if note not in printed:
                 Display().warning(printable(f"{name}: {note}"))
 

@@ -60,28 +60,28 @@ class ActionModule(ActionBase):  # type: ignore[misc]
         """
         service, changed, failure = ServicePlan.of(plan), False, {}
         try:
-            changed = self._play(plan, facts["localhost"]["timelock_ways"].get(plan["service"]))
+            changed = self._play(service, facts["localhost"]["timelock_ways"].get(service.service))
         except Exception as error:
             msg = f"unexpected: {printable(str(error))}"
             failure = {"timelock_failure": {"step": "play", "code": "unexpected", "msg": msg}}
         voice = {**failure, **recorded_results(service, facts)}
         if outcome(service, voice) == FAILED:
-            _FAILED[plan["number"]] = 1
+            _FAILED[service.number] = 1
         return {"changed": changed, "voice": voice}
 
-    def _play(self, plan: dict[str, Any], procedure: str | None) -> bool:
+    def _play(self, plan: ServicePlan, procedure: str | None) -> bool:
         """Run the play, and return whether anything changed. ``procedure`` is None if the plan moves nothing."""
         if not procedure:
             return False
         (entry_point,) = steps_for_role(procedure)["files"]
         around = self._task.get_play()
         role = {"name": "atlasdb.timelock.timelock", "tasks_from": f"{entry_point}.yml", "rolespec_validate": False}
-        marks = {"timelock_service_nodes": plan["nodes"]}
+        marks = {"timelock_service_nodes": plan.nodes}
         told = {
             **{key: getattr(around, key) for key in _AS_AROUND},
             "any_errors_fatal": False,
-            "name": plan["service"],
-            "hosts": plan["nodes"],
+            "name": plan.service,
+            "hosts": plan.nodes,
             "vars": {**around.get_vars(), **marks},
             "vars_files": around.get_vars_files(),
             "tasks": [
@@ -92,6 +92,6 @@ class ActionModule(ActionBase):  # type: ignore[misc]
         def on_task(task: Task) -> None:
             """Let the other services know of a failure when the role does, which is before the service is put back."""
             if any(name.startswith(_NOTED_IN) for name in task.args):
-                _FAILED[plan["number"]] = 1
+                _FAILED[plan.number] = 1
 
         return run_play(around, told, marks, on_task)

@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 
 from ..module_utils.planning.plan_file import require_readable
 from ..module_utils.refusal import Refusal
@@ -37,7 +37,7 @@ def refusal_for(mistake: str) -> str:
     return str(_MISTAKES[mistake])
 
 
-def call_refusal(plan_file: str | None, localhost: Mapping, tags: Sequence[str]) -> str:
+def call_refusal(plan_file: str | None, localhost: Mapping[str, object], tags: Sequence[str]) -> str:
     """Why no plan is made; empty if it can be. ``plan_file`` is None for a playbook that changes nothing."""
     try:
         _require_sound_call(plan_file is not None, localhost, tags)
@@ -48,7 +48,7 @@ def call_refusal(plan_file: str | None, localhost: Mapping, tags: Sequence[str])
     return ""
 
 
-def _require_sound_call(changes: bool, localhost: Mapping, tags: Sequence[str]) -> None:
+def _require_sound_call(changes: bool, localhost: Mapping[str, object], tags: Sequence[str]) -> None:
     # An earlier playbook's results stay on its hosts until Ansible exits.
     if changes and localhost.get("timelock_has_applied"):
         found = "Another playbook that changes services ran before this one, by the same call of ansible-playbook."
@@ -74,5 +74,5 @@ def _require_plan_file(path: str) -> None:
 class FilterModule:
     """The filters that refuse a call."""
 
-    def filters(self) -> dict:
+    def filters(self) -> dict[str, Callable[..., object]]:
         return {"call_refusal": call_refusal, "refusal_for": refusal_for}

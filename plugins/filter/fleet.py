@@ -16,6 +16,7 @@ from datetime import datetime
 from functools import partial
 from math import ceil
 from pathlib import Path
+from typing import cast
 from urllib.parse import urlsplit
 
 import yaml
@@ -24,13 +25,16 @@ from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.parsing.yaml.dumper import AnsibleDumper
 from jinja2 import Undefined, UndefinedError
 
+from ..module_utils.look import NodeLook
 from ..module_utils.node.managers.by_name import has_pid_file
 from ..module_utils.node.managers.scripts import SLS_SCRIPT
 from ..module_utils.planning import waves
 from ..module_utils.planning.course import MIGRATE
+from ..module_utils.planning.nodes import FleetNode
 from ..module_utils.planning.outputs import document, expected, status, steadiness, verdict
 from ..module_utils.planning.outputs.plan_lines import plan_lines
-from ..module_utils.planning.service_plan import ServicePlan
+from ..module_utils.planning.service_plan import Expected, FleetPlan, RunPlan, ServicePlan, service_plans
+from ..module_utils.planning.waves import Waves
 from ..module_utils.procedures import arguments as step_arguments
 from ..module_utils.procedures.arguments import host_looks
 from ..module_utils.procedures.table import playbook_of_run, procedures_by_service, steps_for_role
@@ -126,9 +130,10 @@ def beside_inventory(name, folder, sources, read_again=False):
     return hidden if is_inventory or os.path.isdir(hidden) else plain
 
 
-def fleet_nodes(hosts, hostvars):
+def fleet_nodes(hosts, hostvars) -> list[FleetNode]:
     """Each node's inventory settings and look, as input for fleet_plan."""
-    nodes, seen = [], as_seen_here(hostvars)
+    nodes: list[FleetNode] = []
+    seen = as_seen_here(hostvars)
     for host in hosts:
         given = seen[host]
         variables = _Readable(given)
@@ -152,7 +157,7 @@ def fleet_nodes(hosts, hostvars):
                     **{name: str(variables.get(name, "")) for name in SERVICE_VARIABLES},
                     "atlasdb_kvs_new_login": str(_new_login(variables).get("username", "")),
                 },
-                "look": {key: value for key, value in _look(variables, given).items() if key not in ("kvs", "content")},
+                "look": _without_secrets(_look(variables, given)),
             }
         )
     return nodes
@@ -194,6 +199,10 @@ class _Readable(Mapping):
         return len(self._variables)
 
 
+def _without_secrets(look: Mapping) -> NodeLook:
+    return cast(NodeLook, {key: value for key, value in look.items() if key not in ("kvs", "content")})
+
+
 def _look(variables, given):
     """The look at the node. If a bad option kept Ansible from starting the look, the result names that option."""
     look = variables.get("atlasdb_look") or {}
@@ -217,7 +226,7 @@ def _service(variables):
     return name if isinstance(name, str) else ""
 
 
-def _of_manager(variables):
+def _of_manager(variables) -> FleetNode:
     """The settings that the service manager uses besides the unit. Unused ones are empty, even if they are set."""
     manager = variables.get("atlasdb_service_manager") or "systemd"
     # Two users, or two supervisords, may each have a service of one name. A command's arguments may hold a secret.
@@ -232,7 +241,7 @@ def _of_manager(variables):
     }
 
 
-def _of_workload(variables: Mapping) -> dict:
+def _of_workload(variables: Mapping) -> FleetNode:
     """A workload is a machine of its own, although Ansible's connection to it is local."""
     context, namespace = (_text(variables, f"atlasdb_kubernetes_{name}") for name in ("context", "namespace"))
     workload = "/".join(filter(None, (context, namespace, _text(variables, "atlasdb_service_unit"))))
@@ -315,20 +324,20 @@ def service_waves(services, per_wave, side_by_side=1, forks=None):
         raise AnsibleFilterError(str(error)) from error
 
 
-def expected_times(services: dict, batches: dict, folder: str, hostvars: Mapping) -> dict:
+def expected_times(services: dict, batches: Waves, folder: str, hostvars: Mapping) -> Expected:
     """The expected durations, from the reports in ``folder`` and the restart times in the inventory."""
-    seen = as_seen_here(hostvars)
+    seen, plans = as_seen_here(hostvars), service_plans(services)
     restarts = {
-        name: float(seen[plan["coordinator"]].get("atlasdb_restart_seconds", 0))
-        for name, plan in services.items()
-        if plan["todo"] == MIGRATE
+        name: float(seen[plan.coordinator].get("atlasdb_restart_seconds", 0))
+        for name, plan in plans.items()
+        if plan.todo == MIGRATE
     }
     together = {
         name
         for name, way in procedures_by_service(services, repair=False).items()
-        if way == MIGRATE and _said(seen[services[name]["coordinator"]], "timelock_start_together")
+        if way == MIGRATE and _said(seen[plans[name].coordinator], "timelock_start_together")
     }
-    probes = {name: seen[plan["coordinator"]].get("atlasdb_look", {}).get("probe") for name, plan in services.items()}
+    probes = {name: seen[plan.coordinator].get("atlasdb_look", {}).get("probe") for name, plan in plans.items()}
     workloads = {name: expected.Pods.of((probe or {}).get("workload") or {}) for name, probe in probes.items()}
     reports, moment = earlier_reports(folder), datetime.fromisoformat(now())
     return expected.expected_times(services, batches, reports, restarts, moment, together, workloads)
@@ -341,16 +350,14 @@ def failed_services(facts, services, lost, wave=()):
     Services with a host in the present ``wave`` do not count, since all of a wave begin.
     """
     failed = {name for name in facts if re.fullmatch("timelock_failed_[0-9]+", name)}
-    if lost:
-        failed |= {f"timelock_failed_{one['number']}" for one in services.values() if one["coordinator"] in lost}
-    if failed:
-        failed -= {f"timelock_failed_{one['number']}" for one in services.values() if one["coordinator"] in wave}
-    return sorted(failed)
+    plans = service_plans(services).values() if lost or failed else ()
+    failed |= {f"timelock_failed_{one.number}" for one in plans if one.coordinator in lost}
+    return sorted(failed - {f"timelock_failed_{one.number}" for one in plans if one.coordinator in wave})
 
 
-def run_verdict(plan, hostvars, journal_path, check_mode, playbook="migrate.yml"):
+def run_verdict(plan: RunPlan, hostvars, journal_path, check_mode, playbook="migrate.yml"):
     """How the run ended for each service."""
-    voices = {name: _voice(service, hostvars) for name, service in plan["services"].items()}
+    voices = {name: _voice(service, hostvars) for name, service in service_plans(plan["services"]).items()}
     lines = []
     # Without the journal, the verdict is the same but has no times.
     with contextlib.suppress(OSError):
@@ -361,16 +368,16 @@ def run_verdict(plan, hostvars, journal_path, check_mode, playbook="migrate.yml"
     return {**told, "lines": with_options_to_add(told["lines"])}
 
 
-def last_reading(plan: dict, hostvars: Mapping) -> dict:
+def last_reading(plan: RunPlan, hostvars: Mapping) -> dict:
     """The ``nodes`` to read at the end of a run, the ``seconds`` to wait before, and whether it ``is_urgent``."""
-    names = verdict.to_read_again(plan)
-    voices = {name: _voice(plan["services"][name], hostvars) for name in names}
+    services = {name: ServicePlan.of(plan["services"][name]) for name in verdict.to_read_again(plan)}
+    voices = {name: _voice(service, hostvars) for name, service in services.items()}
     seconds = steadiness.seconds_to_wait(voices, time.time())
-    nodes = [node for name in names for node in plan["services"][name]["nodes"]]
+    nodes = [node for service in services.values() for node in service.nodes]
     return {"nodes": nodes, "seconds": ceil(seconds), "is_urgent": steadiness.is_urgent(voices)}
 
 
-def _reading(plan: dict, hostvars: Mapping) -> dict | None:
+def _reading(plan: RunPlan, hostvars: Mapping) -> dict | None:
     """The last reading, if this run has taken one. A service that it lacks could not be read."""
     kept = hostvars["localhost"].get("timelock_last_reading") or {}
     if kept.get("run_id") != plan["run_id"]:
@@ -378,13 +385,13 @@ def _reading(plan: dict, hostvars: Mapping) -> dict | None:
     return {name: kept["services"].get(name) for name in verdict.to_read_again(plan)}
 
 
-def _voice(service, hostvars):
+def _voice(service: ServicePlan, hostvars):
     """The recorded outcome of a service, from its own play if it had one, else from the run's play."""
-    played = hostvars[service["coordinator"]].get("timelock_played")
-    return verdict.recorded_results(ServicePlan.of(service), hostvars) if played is None else played.get("voice", {})
+    played = hostvars[service.coordinator].get("timelock_played")
+    return verdict.recorded_results(service, hostvars) if played is None else played.get("voice", {})
 
 
-def fleet_status(plan):
+def fleet_status(plan: FleetPlan):
     """Where every service is now, and what to type."""
     told = status.fleet_status(plan, command_for)
     return {**told, "lines": with_options_to_add(told["lines"])}

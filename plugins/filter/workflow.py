@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable
 
 from ansible.errors import AnsibleFilterError
 
@@ -14,7 +14,7 @@ from ..module_utils.planning.outputs import workflow
 from ..module_utils.refusal import Refusal
 
 
-def plan_workflow(path: str, settings: Mapping, found: Mapping) -> dict:
+def plan_workflow(path: str, settings: workflow.Settings, found: workflow.AwxObject) -> dict[str, object]:
     """The workflow of the plan in a file, and whether the controller has it."""
     try:
         wanted = workflow.workflow(workflow.read_plan(path), settings)
@@ -27,5 +27,5 @@ def plan_workflow(path: str, settings: Mapping, found: Mapping) -> dict:
 class FilterModule:
     """The filter of the role timelock_workflow."""
 
-    def filters(self) -> dict:
+    def filters(self) -> dict[str, Callable[..., object]]:
         return {"plan_workflow": plan_workflow}

@@ -51,6 +51,7 @@ class Kvs(TypedDict, total=False):
     hosts: list[str]
     port: int
     user: str
+    service_user: str
     password: str
     database: str
     ca_path: str

@@ -12,18 +12,19 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from dataclasses import asdict
 from functools import lru_cache
-from typing import Any
+from typing import Any, cast
 
 from ..addresses import split
 from ..arguments import KVS, LOGIN, TIMELOCK
 from ..planning.checks.fence import old_login
 from ..planning.checks.timelock_checks import own_namespaces
 from ..planning.course import MIGRATE, NEW_LIST, RENAME, REVERSE, ROLLING, WHOLE
-from ..planning.fleet import choice_of, plan_fleet
+from ..planning.fleet import Settings, choice_of, plan_fleet
 from ..planning.nodes import Node
 from ..planning.punches import read_punches
 from ..planning.sessions.route import Asked, follow_nodes_to_store
 from ..planning.sessions.spare_poolers import Fleet, SparePoolers
+from ..planning.store_look import FenceLook, StoreLook
 from ..planning.ways_out import ABORT, RESUME
 from ..proofs import boot_id
 from ..refusal import Refusal
@@ -43,16 +44,18 @@ _AGAINST = ("fence-unsupported", "fence-denied")
 _UNREACHED = (STORE_AWAY, "timelock-unreachable")
 
 
-def fence_look(store: Store, kvs: dict, old: str | None, new: dict | None) -> dict:
-    """See planning.checks.fence. Writes nothing; raises Refusal as ``store`` does."""
-    look = {"new": new["username"] if new else None, "old": old, "state": None, "untried": None, "trial": None}
+def fence_look(store: Store, kvs: dict, old: str | None, new: dict | None) -> FenceLook:
+    """What a fence would meet. Writes nothing; raises Refusal as ``store`` does."""
+    look: FenceLook = {
+        "new": new["username"] if new else None, "old": old, "state": None, "untried": None, "trial": None,
+    }  # fmt: skip
     try:
         state = store.login(old) if old else None
     except Refusal as refusal:
         if refusal.code not in _AGAINST:
             raise
         return {**look, "refusal": refusal}
-    look["state"] = state and asdict(state)
+    look["state"] = asdict(state) if state else None
     if state and new:
         look["untried"] = None if state.shut_out else store.untried(old)
         login = {"user": new["username"], "service_user": new["username"], "password": new["password"]}
@@ -124,7 +127,7 @@ def fleet_plan(caller: Caller, **params: Any) -> Result:
         stores = {store["service"]: view for store, view in zip(named, views)}
     if (params["fresh_timestamps"] or _is_lost(params)) and not caller.check_mode:
         timelock["fresh"] = _fresh_timestamps(params, stores, _listed(params, timelock))
-    settings = {
+    settings: Settings = {
         "playing": params["playing"],
         "servers": params["servers"],
         "take_over": params["take_over"],
@@ -160,7 +163,7 @@ def _located(nodes: list) -> list:
     return [{**node, "addresses": found.get(node["name"], [])} for node in nodes]
 
 
-def _await_store(named: dict, params: dict, ahead: dict, fleet: Fleet) -> dict:
+def _await_store(named: dict, params: dict, ahead: dict, fleet: Fleet) -> StoreLook:
     """The look at a store, which is repeated for ``store_timeout`` seconds while the store is away."""
     plays = any(node["service"] == named["service"] and node["name"] in params["playing"] for node in params["nodes"])
     deadline = time.monotonic() + (params["store_timeout"] if plays else 0)
@@ -171,10 +174,10 @@ def _await_store(named: dict, params: dict, ahead: dict, fleet: Fleet) -> dict:
         time.sleep(1)
 
 
-def _look_at_store(named: dict, params: dict, ahead: dict, fleet: Fleet) -> dict:
+def _look_at_store(named: dict, params: dict, ahead: dict, fleet: Fleet) -> StoreLook:
     """Everything that can be read from the store of one service."""
     kvs, new = named["kvs"], named["new_login"]
-    view: dict = {"trust": trust_in(kvs), "known_clients": named["known_clients"]}
+    view: StoreLook = {"trust": trust_in(kvs), "known_clients": named["known_clients"]}
     members = [node for node in params["nodes"] if node["service"] == named["service"]]
     try:
         with looking_from(viewpoint_of(members)), closing(open_store(kvs)) as store:
@@ -183,7 +186,7 @@ def _look_at_store(named: dict, params: dict, ahead: dict, fleet: Fleet) -> dict
             used = {kvs["thrift_port"] for node in nodes if node.workload and kvs.get("thrift_port")}
             of_ports = store.other_ports(used | {split(end)[1] for node in nodes for end in node.process.connected})
             view.update(sessions_of(store, named["ignore_sessions"], params["host_looks"]))
-            view.update(describe_store(store))
+            view.update(cast(StoreLook, describe_store(store)))
             view["replication"] += map(asdict, of_ports + store.hindrances())
             view["punches"] = read_punches(store, nodes, params["history_hours"], ahead)
             view["elsewhere"] = store.records_elsewhere([node.name for node in nodes])

@@ -20,7 +20,7 @@ from ..run.operation import Caller, Result, operation
 from ..stores.clients.messages import AWAIT_THE_LOCK, advice, describe_lock_holders
 from ..stores.clients.pgbouncer import read_console
 from ..stores.clients.poolers import HostProbe
-from ..stores.clients.sessions import NODES, listed, sessions_of, strangers, with_spare_lists
+from ..stores.clients.sessions import NODES, View, listed, sessions_of, strangers, with_spare_lists
 from ..stores.opening import open_store
 from ..stores.session_names import SessionName, describe_sessions
 
@@ -65,7 +65,7 @@ def kvs_sessions_info(
     epoch: int | None = None,
     refuse: bool = False,
     accept_unproven: str | None = None,
-    view: Result | None = None,
+    view: View | None = None,
     in_the_way: Result | None = None,
 ) -> Result:
     """Other clients' sessions, or the proof that there are none; see the module's RETURN.

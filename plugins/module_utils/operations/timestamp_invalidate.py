@@ -105,4 +105,4 @@ def _given_out(store: Store, declared: str | None, proof: Result | None, expecte
             raise Refusal("timelock-behind", found)
         return fresh
     record = store.record()
-    return int(proof["fresh_timestamp"]) if proof and record and OnRecord(record.document).client_may_migrate else None
+    return int(proof["fresh_timestamp"]) if proof and record and OnRecord(record.flat()).client_may_migrate else None

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
+from typing import Any
 
 from ..refusal import Refusal
 
@@ -54,7 +55,7 @@ _REACH = (
 _MEND = "Fix what it says, on the host or in the inventory. Leave the node in its group: it may be running."
 
 
-def unread_host(name: str, result: Mapping) -> Refusal:
+def unread_host(name: str, result: Mapping[str, Any]) -> Refusal:
     """The refusal for a host whose first task has gone wrong with this ``result``."""
     if result.get("code"):
         return Refusal(result["code"], f"{name}: {result['found']}", result["do"])
@@ -65,14 +66,14 @@ def unread_host(name: str, result: Mapping) -> Refusal:
     return Refusal("node-unreachable", f"{name} {what}: {said}.", advice_for(result))
 
 
-def become_silence(result: Mapping) -> str | None:
+def become_silence(result: Mapping[str, Any]) -> str | None:
     """The words for a task's ``result`` if become has run into its time-out."""
     found = _BECOME_TIMED_OUT.search(str(result.get("msg", "")))
     within = f"within {found[1]} s" if found and found[1] else "in time"
     return f"become has failed: it gave no prompt and no answer {within}" if found else None
 
 
-def advice_for(result: Mapping) -> str:
+def advice_for(result: Mapping[str, Any]) -> str:
     """The advice for the ``result`` of a task that failed without a code."""
     said = str(result.get("msg", ""))
     if _NO_TERMINAL.search(f"{said} {result.get('module_stderr')} {result.get('module_stdout')}"):

@@ -56,16 +56,16 @@ class Course:
     """
 
     todo: str
-    stop: tuple
-    watched: tuple
+    stop: tuple[str, ...]
+    watched: tuple[str, ...]
     changes_store: bool
     held: bool
     down: bool
-    turns: tuple = ()
+    turns: tuple[list[str], ...] = ()
     left_out: Mapping[str, Refusal] = field(default_factory=dict)
     only_back: bool = False
 
 
-def in_turns(down: list, nodes: list) -> tuple:
+def in_turns(down: list[str], nodes: list[str]) -> tuple[list[str], ...]:
     """The nodes of each turn. Those that are ``down`` come first and together, so that none keeps another one down."""
     return (*([down] if down else []), *([node] for node in nodes if node not in down))

@@ -8,16 +8,21 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from functools import cached_property
-from typing import Any, Callable, Mapping
+from typing import Any, Callable, List, Mapping, Union
 
 from ..bound import ACTIVE, INVALIDATED
+from ..look import Config
 from ..node.files import switching
 from ..refusal import Refusal
+from ..stores.record import Holder
 from ..timelock.servers import in_common, places
 from .course import MIGRATE, NEW_LIST, RENAME, REVERSE
-from .nodes import TIMELOCK
+from .nodes import TIMELOCK, Node
 from .on_record import OnRecord
-from .store_look import never_held_a_bound
+from .store_look import StoreLook, never_held_a_bound
+
+Findings = List[Union[Refusal, str]]
+"""What a check finds: refusals, and notes."""
 
 OF_TIMELOCK = "TimeLock: "
 """The prefix of a note about TimeLock itself, which applies to every service."""
@@ -33,17 +38,17 @@ class Timelock:
     ``silent`` are the listed servers that do not answer, each with the reason.
     """
 
-    refusals: tuple
-    namespaces: tuple
-    fresh: Mapping
-    silent: tuple = ()
+    refusals: tuple[Refusal, ...]
+    namespaces: tuple[str, ...]
+    fresh: Mapping[str | None, int | Refusal]
+    silent: tuple[str, ...] = ()
 
     @classmethod
-    def of(cls, facts: Mapping) -> Timelock:
+    def of(cls, facts: Mapping[str, Any]) -> Timelock:
         silent = tuple(facts.get("silent", ()))
         return cls(tuple(facts["refusals"]), tuple(facts["namespaces"]), facts.get("fresh") or {}, silent)
 
-    def asked(self, namespace: str | None) -> Any:
+    def asked(self, namespace: str | None) -> int | Refusal | None:
         """The next timestamp of ``namespace``, or the Refusal of that request; None if none was requested."""
         return self.fresh.get(namespace)
 
@@ -57,7 +62,7 @@ class Request:
     """What the operator asked for, and what the run knows besides."""
 
     direction: str
-    servers: tuple
+    servers: tuple[str, ...]
     repair: bool
     is_new: bool
     migration: str
@@ -67,16 +72,16 @@ class Request:
     rename_to: str | None
     highest_issued: str | None
     take_over: str | None
-    holder_gone: Callable[[dict], bool]
-    holder_lives: Callable[[dict], bool]
-    is_young: Callable[[dict], bool]
-    refuse_suspended: Callable[[dict, str], Refusal | None]
-    known_clients: tuple
-    other_clients: Mapping
-    unidentified: tuple
-    namespaces: Mapping
+    holder_gone: Callable[[Holder], bool]
+    holder_lives: Callable[[Holder], bool]
+    is_young: Callable[[Holder], bool]
+    refuse_suspended: Callable[[Holder, str], Refusal | None]
+    known_clients: tuple[str, ...]
+    other_clients: Mapping[str, list[str]]
+    unidentified: tuple[str, ...]
+    namespaces: Mapping[str, str | None]
     """The namespaces of the other services, by name."""
-    resolve: Callable[[str], list]
+    resolve: Callable[[str], list[str]]
     """The addresses of a host."""
     rehearsal: str | None = None
     """WHOLE or ROLLING, if the migration is only rehearsed."""
@@ -100,18 +105,14 @@ class Request:
 
 @dataclass(frozen=True)
 class Service:
-    """All that was read of one service.
-
-    ``store`` joins the results of timestamp_info and kvs_sessions_info, or has a ``refusal``; it is empty where no
-    configuration said where the store is. ``absent`` names further nodes, which the run goes on without.
-    """
+    """All that was read of one service. ``absent`` names further nodes, which the run goes on without."""
 
     name: str
-    nodes: tuple
-    store: Mapping
+    nodes: tuple[Node, ...]
+    store: StoreLook
     timelock: Timelock
     request: Request
-    absent: tuple = ()
+    absent: tuple[str, ...] = ()
 
     @cached_property
     def record(self) -> OnRecord:
@@ -124,12 +125,12 @@ class Service:
         That says nothing once another run has had the lock without writing it anew, as an earlier release does. Nor
         does it after a failover, which may have lost the last write.
         """
-        noted, timeline = self.record.get("sides") or {}, (self.store.get("identity") or {}).get("timeline")
-        is_current = noted.get("epoch") == self.record.epoch and noted.get("timeline") == timeline
-        return noted["nodes"] if self.record.unfinished and is_current else {}
+        noted, timeline = self.record.document.get("sides"), (self.store.get("identity") or {}).get("timeline")
+        is_current = noted and noted.get("epoch") == self.record.epoch and noted.get("timeline") == timeline
+        return noted["nodes"] if noted and self.record.unfinished and is_current else {}
 
     @cached_property
-    def names(self) -> list:
+    def names(self) -> list[str]:
         return [node.name for node in self.nodes]
 
     @property
@@ -142,7 +143,7 @@ class Service:
         return max(node.config.get("quorum", 1) or self.replicas for node in self.nodes)
 
     @cached_property
-    def read(self) -> list:
+    def read(self) -> list[Node]:
         """The nodes whose configuration was read."""
         return [node for node in self.nodes if node.config]
 
@@ -157,7 +158,7 @@ class Service:
         return all(node.is_down and not node.workload.get("ready") for node in self.nodes)
 
     @property
-    def config(self) -> Mapping:
+    def config(self) -> Config:
         """The configuration of the first node that was read."""
         return self.read[0].config if self.read else {}
 
@@ -190,12 +191,12 @@ class Service:
         return self.request.direction not in (REVERSE, RENAME) and not self.record.unfinished
 
     @cached_property
-    def on_timelock(self) -> list:
+    def on_timelock(self) -> list[str]:
         """The names of the nodes whose file is one for TimeLock."""
         return [node.name for node in self.read if node.mode == TIMELOCK]
 
     @cached_property
-    def embedded(self) -> list:
+    def embedded(self) -> list[str]:
         """The names of the nodes whose own file is for embedded timestamps."""
         return [node.name for node in self.read if node.own_mode != TIMELOCK]
 
@@ -211,7 +212,7 @@ class Service:
         On PostgreSQL a client creates none before 0.253.2, or if it used to take timestamps from another service.
         """
         absent = self.store.get("code") == "bound-absent" and not self.store["empty_table"]
-        unknown = self.request.direction in (MIGRATE, NEW_LIST) and not self.record.get("namespace")
+        unknown = self.request.direction in (MIGRATE, NEW_LIST) and not self.record.document.get("namespace")
         listed = self.namespace in self.timelock.namespaces
         return absent and unknown and listed and self.whole and self.all_on_timelock
 
@@ -237,7 +238,7 @@ class Service:
         The evidence is the record and the last change to each node's file.
         """
         left_embedded = self.record.left_embedded
-        if self.record.get("namespace") and not left_embedded:
+        if self.record.document.get("namespace") and not left_embedded:
             return False
         unused = (None, switching.REVERSED, switching.PUT_BACK) if left_embedded else (None,)
         return all(node.switched.get("how") in unused for node in self.read)
@@ -248,14 +249,14 @@ class Service:
 
         One server in common is enough: they are replaced one by one. It may go by another name for the same address.
         """
-        lists = self.record.get("servers") or [], list(self.request.servers)
+        lists = self.record.document.get("servers") or [], list(self.request.servers)
         return bool(in_common(*lists) or set.intersection(*map(self._endpoints, lists)))
 
-    def _endpoints(self, urls: list) -> set:
+    def _endpoints(self, urls: list[str]) -> set[tuple[str, int, str]]:
         return {(address, port, path) for host, port, path in places(urls) for address in self.request.resolve(host)}
 
     @cached_property
-    def holder(self) -> dict | None:
+    def holder(self) -> Holder | None:
         """The holder of the service's lock, if it blocks this run."""
         return self.record.holder_of_another(self.request.take_over, self.request.holder_gone)
 
@@ -270,10 +271,10 @@ class Service:
     @cached_property
     def renaming_to(self) -> str | None:
         """The target namespace of an unfinished rename."""
-        return self.record.get("rename_to") if self.record.began == RENAME else None
+        return self.record.document.get("rename_to") if self.record.began == RENAME else None
 
     @cached_property
-    def renamed(self) -> list:
+    def renamed(self) -> list[str]:
         """The names of the nodes that already have the target namespace of an unfinished rename."""
         return [node.name for node in self.read if node.namespace == self.renaming_to]
 
@@ -283,8 +284,9 @@ class Service:
 
         Only a namespace that was brought above the other one can be left, and a renamed node shows that it was.
         """
-        asked = self.request.direction == RENAME and self.request.rename_to == self.record.get("renamed_from")
-        return asked and self.renaming_to is not None and bool(self.renamed) and not self.record.get("renames_back")
+        document = self.record.document
+        asked = self.request.direction == RENAME and self.request.rename_to == document.get("renamed_from")
+        return asked and self.renaming_to is not None and bool(self.renamed) and not document.get("renames_back")
 
     @cached_property
     def lost_its_invalidation(self) -> bool:

@@ -6,46 +6,64 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable
+from typing import Any, TypedDict
 
 from ..identity import bound_of
 from ..printable import printable
 from ..refusal import Refusal
+from ..stores.record import Holder
 from .checks import fence, inventory, kept_plan
 from .checks.dependents import dependents, depends, unseen, words
 from .checks.shared_files import shared_file_facts
 from .course import LEFT_ALONE, MIGRATE, MOVES, NOTHING, REFUSED, RENAME
 from .facts import Request, Service, Timelock
 from .next_command import next_command
-from .nodes import Node, config_of
+from .nodes import FleetNode, Node, config_of
 from .outputs.status import status_of
 from .outputs.table import diff_lines, rehearsal_lines, table
+from .plan_file import KeptPlan, kept_service
 from .procedures.rename import wrong_request
 from .procedures.rollback import without_timelock
 from .service import plan_service
-from .service_plan import ServicePlan
+from .service_plan import FleetPlan, ServicePlan
 from .sessions.pods import with_sockets
 from .sessions.visibility import clients_of, note_overlooked_clients, other_clients, unidentified_clients
+from .store_look import Stores
 from .ways_out import Choice, choose, note_on_choice
 
 
-def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dict:
+class Settings(TypedDict, total=False):
+    """The options of fleet_plan that hold for the whole fleet, and the functions of a Request."""
+
+    playing: list[str]
+    servers: list[str]
+    server_version: str | None
+    known_clients: list[str]
+    kept: KeptPlan | None
+    skip_refused: bool
+    take_over: str | None
+    direction: str
+    repair: bool
+    rehearsal: str | None
+    rename_to: str | None
+    highest_issued: str | None
+    is_automatic: bool
+    """Whether a failed run is rolling back by itself."""
+    way_out: str | None
+    choices: dict[str, Any]
+    holder_gone: Callable[[Holder], bool]
+    holder_lives: Callable[[Holder], bool]
+    is_young: Callable[[Holder], bool]
+    refuse_suspended: Callable[[Holder, str], Refusal | None]
+    resolve: Callable[[str], list[str]]
+
+
+def plan_fleet(nodes: list[FleetNode], stores: Stores, timelock: dict, settings: Settings) -> FleetPlan:
     """What would be done with every service that is in the play.
 
-    ``nodes`` are those of the group atlasdb_services, in its order: ``name``, ``service``, ``host``, ``port``,
-    ``is_local``, ``config_path``, ``runtime_path``, ``unit``, ``pid_file``, ``start_command``, ``stop_command``,
-    ``adopt_namespace``, ``accept_unproven``, ``accept_identity``, ``migration``, ``is_new``, ``variables`` (those that
-    belong to the service), ``named`` (see disputed_nodes) and ``look`` (the result of client_config_info, or None).
-    ``stores`` has what was read of each service's store, and its ``known_clients``; ``timelock`` the same of TimeLock.
-    ``settings``: ``playing`` (hosts of the play), ``servers``, ``take_over``, ``holder_gone``, ``is_young`` (a lock),
-    ``holder_lives``, ``refuse_suspended``, ``known_clients`` (addresses and networks), ``kept`` (the plan that is to be
-    applied, or None), ``skip_refused``,
-    ``server_version`` (TimeLock's, or None), ``repair`` (whether what was done by hand is to be repaired),
-    ``direction`` (MIGRATE, REVERSE, RENAME or NEW_LIST), ``rename_to`` (the new namespace, for RENAME),
-    ``rehearsal`` (WHOLE or ROLLING, if a migration is only rehearsed),
-    ``is_automatic`` (whether a failed run is rolling back by itself),
-    ``highest_issued`` (for REVERSE where TimeLock is lost, else None) and ``resolve`` (the addresses of a host).
-    With ``way_out`` (RESUME or ABORT) each service is planned for what ``choices`` has for it, as in ``choice_of``.
+    ``nodes`` are in the order of their group. ``timelock`` has the fields of a Timelock. With a ``way_out`` each
+    service is planned for what ``choices`` has for it, as in ``choice_of``.
     """
     services = inventory.services_of(nodes)
     way_out, kept = settings.get("way_out"), settings["kept"]
@@ -78,7 +96,7 @@ def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dic
     )
     clients = clients_of(read, stores, kept)
     shared = shared_file_facts(services)
-    plans = {}
+    plans: dict[str, ServicePlan] = {}
     for name in playing:
         members, store, choice = services[name], stores.get(name) or {}, choices[name]
         found = [refusals[name] for refusals in (disputed[choice.direction], *between) if name in refusals]
@@ -98,33 +116,33 @@ def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dic
         said = Timelock(tuple(astray), tuple(timelock["namespaces"]), {}) if astray else Timelock.of(timelock)
         service = Service(name, read[name], store, said, request)
         service = without_timelock(service) if settings.get("is_automatic") else service
-        plan = {**plan_service(service, found), **shared[name]}
-        plan["next"] = next_command(service, plan, found)._asdict()
+        plan = plan_service(service, found)._replace(**shared[name])
+        plan = plan._replace(next=next_command(service, plan, found)._asdict())
         plan = _as_way_out(service, plan, settings) if way_out else plan
         plan = plan if binding is None else kept_plan.hold_to(binding, name, plan)
-        if plan["todo"] == MIGRATE:
+        if plan.todo == MIGRATE:
             left_out = [other for other in services if other not in playing]
             notes = (
-                unseen(left_out, plan["version"]),
-                note_overlooked_clients(plan["view"], unidentified_clients(clients, name)),
+                unseen(left_out, plan.version),
+                note_overlooked_clients(plan.view, unidentified_clients(clients, name)),
             )
-            plan["notes"] += filter(None, notes)
-        plans[name] = {**plan, "addresses": clients.get(name, {}).get("addresses", []), "number": len(plans)}
+            plan = plan._replace(notes=[*plan.notes, *filter(None, notes)])
+        plans[name] = plan._replace(addresses=clients[name]["addresses"] if name in clients else [], number=len(plans))
     reasons = [refusal.result()["msg"] for refusal in fleet]
-    reasons += [printable(f"{name}: {refusal['msg']}") for name, plan in plans.items() for refusal in plan["refusals"]]
-    refused = [name for name, plan in plans.items() if plan["todo"] == REFUSED]
+    reasons += [printable(f"{name}: {refusal['msg']}") for name, plan in plans.items() for refusal in plan.refusals]
+    refused = [name for name, plan in plans.items() if plan.todo == REFUSED]
     # If every service is refused, none is skipped and the whole plan is refused.
     left_out = refused if settings["skip_refused"] and len(refused) < len(plans) else []
     # A way out keeps no service down because of another one. The verdict fails those that are refused.
-    goes_on = way_out and any(plan["todo"] in MOVES for plan in plans.values())
+    goes_on = way_out and any(plan.todo in MOVES for plan in plans.values())
     return {
-        "services": plans,
+        "services": {name: plan.result() for name, plan in plans.items()},
         "servers": settings["servers"],
         "reasons": reasons,
         "refusals": [refusal.result() for refusal in fleet],
         "refused": bool(fleet) or (len(refused) > len(left_out) and not goes_on),
         "left_out": left_out,
-        "table": [printable(line) for line in (*table(plans), *words(edges))],
+        "table": [printable(line) for line in (*table(plans, is_way_out=bool(way_out)), *words(edges))],
         "rehearsal_lines": [printable(line) for line in rehearsal_lines(plans)],
         "diff_lines": diff_lines(plans),
         "depends": edges,
@@ -132,7 +150,7 @@ def plan_fleet(nodes: list, stores: dict, timelock: dict, settings: dict) -> dic
     }
 
 
-def choice_of(name: str, settings: Mapping) -> Choice:
+def choice_of(name: str, settings: Settings) -> Choice:
     """What is asked for the service ``name``. A way out reads one for which it has no choice as status.yml does."""
     if settings.get("way_out"):
         return Choice(**(settings["choices"].get(name) or {}))
@@ -140,39 +158,37 @@ def choice_of(name: str, settings: Mapping) -> Choice:
     return Choice(**{option: settings.get(option) for option in options})
 
 
-def _as_way_out(service: Service, plan: dict, settings: dict) -> dict:
+def _as_way_out(service: Service, plan: ServicePlan, settings: Settings) -> ServicePlan:
     """The ``plan`` with its ``choice``, which every reading makes anew.
 
     So a way out never begins with a service that another run has finished since the nodes were looked at.
     """
     way_out, choice = settings["way_out"], choose(settings["way_out"], service, settings["highest_issued"])
-    plan = {**plan, "choice": choice and choice._asdict()}
-    is_at_rest = service.state and not (service.run_is_at_it or status_of(ServicePlan.of(plan))["alarming"])
+    plan = plan._replace(choice=choice and choice._asdict())
+    is_at_rest = service.state and not (service.run_is_at_it or status_of(plan)["alarming"])
     if choice is None and (service.record.unfinished or not is_at_rest):
         found = f"The store of {service.name} was invalidated, which its unfinished run was not to do."
         overtaken = Refusal("plan-stale", found, "Find who has done that, and whether a node was started since.")
-        refusals = plan["refusals"] or plan["drifted"] or [overtaken.result()]
-        return {**plan, "todo": REFUSED, "refusals": refusals, "diffs": {}}
-    if choice is None and service.request.starts_only and plan["todo"] == NOTHING:
+        refusals = plan.refusals or plan.drifted or [overtaken.result()]
+        return plan.refused_for(refusals)
+    if choice is None and service.request.starts_only and plan.todo == NOTHING:
         return plan  # The nodes have come up meanwhile.
     if choice is None:
         notes = note_on_choice(way_out, service, None)
-        return {**plan, "todo": LEFT_ALONE, "refusals": [], "nodes_to_stop": [], "diffs": {}, "notes": notes}
-    if plan["choice"] != settings["choices"].get(service.name):
+        return plan._replace(todo=LEFT_ALONE, refusals=[], nodes_to_stop=[], diffs={}, notes=notes)
+    if plan.choice != settings["choices"].get(service.name):
         stale = Refusal("plan-stale", f"{service.name} has changed while it was read.", "See that no run works on it.")
-        return {**plan, "todo": REFUSED, "refusals": [stale.result()], "diffs": {}}
-    return {**plan, "notes": [*note_on_choice(way_out, service, choice), *plan["notes"]]}
+        return plan.refused_for([stale.result()])
+    return plan._replace(notes=[*note_on_choice(way_out, service, choice), *plan.notes])
 
 
-def _limit(members: list, kept: dict | None) -> str:
+def _limit(members: list[FleetNode], kept: KeptPlan | None) -> str:
     """The service's group, if that has just its nodes. Only the fleet's plan has looked, which is ``kept`` later."""
-    services = (kept or {}).get("services")
-    before = services.get(members[0]["service"]) if isinstance(services, dict) else None
-    known = members[0].get("group") or (isinstance(before, dict) and before.get("limit"))
+    known = members[0].get("group") or ServicePlan.of(kept_service(kept, members[0]["service"])).limit
     return known or ",".join(node["name"] for node in members)
 
 
-def _request(node: dict, settings: dict, choice: Choice, reasons: dict, others: dict) -> Request:
+def _request(node: FleetNode, settings: Settings, choice: Choice, reasons: dict, others: dict) -> Request:
     """The request for the service of ``node``. ``others`` has the facts about the other services."""
     return Request(
         **choice._asdict(),
@@ -193,11 +209,11 @@ def _request(node: dict, settings: dict, choice: Choice, reasons: dict, others: 
     )
 
 
-def _plays(members: list, settings: dict) -> bool:
+def _plays(members: list[FleetNode], settings: Settings) -> bool:
     return any(node["name"] in settings["playing"] for node in members)
 
 
-def _identified(services: dict, stores: dict) -> dict:
+def _identified(services: dict, stores: Stores) -> dict:
     """For each service its namespace and what identifies its bound, None where unknown."""
     found = {}
     for name, members in services.items():

@@ -7,13 +7,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
+from typing import TypeVar
 
+_Key = TypeVar("_Key")
+_Value = TypeVar("_Value")
 _NAMES = 6
 
 
-def grouped(pairs: Iterable[tuple]) -> dict:
+def grouped(pairs: Iterable[tuple[_Key, _Value]]) -> dict[_Key, list[_Value]]:
     """Each key of the (key, value) ``pairs`` with the list of its values, both in the order of the pairs."""
-    found: dict = {}
+    found: dict[_Key, list[_Value]] = {}
     for key, value in pairs:
         found.setdefault(key, []).append(value)
     return found

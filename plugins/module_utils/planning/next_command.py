@@ -16,10 +16,11 @@ from ..refusal import Refusal
 from .checks.manual_migration import needed_repair
 from .checks.node_checks import DOWN
 from .checks.record_checks import refuse_locked
-from .course import MOVES, NEW_LIST, RENAME, REVERSE, ROLLING, WAS_PUT_BACK
+from .course import MOVES, NEW_LIST, RENAME, REVERSE, ROLLING
 from .facts import Service
 from .nodes import EMBEDDED_MODES, HELD
 from .service import plan_service
+from .service_plan import ServicePlan
 from .ways_out import ABORT, RESUME, Choice, asking, choose, number_to_vouch_for, timelock_is_away
 
 NUMBER = "NUMBER"
@@ -48,25 +49,25 @@ class Call(NamedTuple):
     choice: Choice
 
 
-def next_command(service: Service, plan: Mapping[str, Any], found: Sequence[Refusal | str]) -> Next:
+def next_command(service: Service, plan: ServicePlan, found: Sequence[Refusal | str]) -> Next:
     """``plan`` is the one for the service's own request, and ``found`` is what the inventory's checks have found."""
 
-    def planned(call: Call) -> Mapping[str, Any]:
+    def planned(call: Call) -> ServicePlan:
         asked = asking(service, call.choice)
         return plan if asked.request == service.request else plan_service(asked, found)
 
     def accepted(calls: Iterator[Call | None]) -> str | None:
-        return next((call.do for call in calls if call and planned(call)["todo"] in MOVES), None)
+        return next((call.do for call in calls if call and planned(call).todo in MOVES), None)
 
     if service.state is None:
         is_held = any(node.mode == HELD for node in service.nodes)
-        return Next(_for(service, f"{RESUME}.yml") if is_held else None, plan["refusals"])
+        return Next(_for(service, f"{RESUME}.yml") if is_held else None, plan.refusals)
     if service.holder and service.request.holder_lives(service.holder):
         return Next(refusals=[refuse_locked(service, service.holder).result()])
     wanted = _wanted(service)
     if wanted is None:
         return Next(again=accepted(_given_up(service)))
-    refusals = planned(wanted)["refusals"]
+    refusals = planned(wanted).refusals
     if stopped := _only_stopped(service, refusals):
         return Next(start=stopped)
     others = _fallbacks(service, wanted, is_stuck=bool(refusals) or service.is_down)
@@ -81,9 +82,9 @@ def _wanted(service: Service) -> Call | None:
         return resume or Call(_for(service, "repair.yml" if repairs else "migrate.yml"), Choice(repair=repairs))
     if resume:
         return resume if any(node.is_down or node.mode == HELD for node in service.nodes) else None
-    if record.get("rehearsal") and service.state == ACTIVE and _has_failed(service):
-        rolling = f"-e timelock_rehearse_rolling={str(record.get('rehearsal') == ROLLING).lower()}"
-        return Call(f"{_for(service, 'rehearse.yml')} {rolling}", Choice(rehearsal=record.get("rehearsal")))
+    if record.rehearsal and service.state == ACTIVE and _has_failed(service):
+        rolling = f"-e timelock_rehearse_rolling={str(record.rehearsal == ROLLING).lower()}"
+        return Call(f"{_for(service, 'rehearse.yml')} {rolling}", Choice(rehearsal=record.rehearsal))
     if needed_repair(service):
         return Call("repair.yml", Choice(repair=True))
     return None if service.done or service.request.is_new else Call("migrate.yml", Choice())
@@ -91,7 +92,7 @@ def _wanted(service: Service) -> Call | None:
 
 def _has_failed(service: Service) -> bool:
     """Whether the last run has put the service back, and nobody had asked for that."""
-    return str(service.record.get("outcome")).startswith(WAS_PUT_BACK) and not service.record.get("aborted")
+    return service.record.was_put_back and not service.record.document.get("aborted")
 
 
 def _given_up(service: Service) -> Iterator[Call | None]:
@@ -99,12 +100,12 @@ def _given_up(service: Service) -> Iterator[Call | None]:
     record, resume = service.record, _way_out(service, RESUME)
     if resume and not resume.choice.starts_only:
         yield resume
-    elif record.get("new_list"):
+    elif record.document.get("new_list"):
         yield Call(_for(service, "server_list.yml"), Choice(NEW_LIST))
-    elif record.get("renames_back"):
-        yield _rename(service, record.get("renamed_from"))
-    elif _has_failed(service) and record.get("direction") in (REVERSE, RENAME):
-        yield _rollback(service) if record.get("direction") == REVERSE else _rename(service, record.get("rename_to"))
+    elif record.document.get("renames_back"):
+        yield _rename(service, record.document.get("renamed_from"))
+    elif _has_failed(service) and (direction := record.document.get("direction")) in (REVERSE, RENAME):
+        yield _rollback(service) if direction == REVERSE else _rename(service, record.document.get("rename_to"))
 
 
 def _fallbacks(service: Service, wanted: Call, is_stuck: bool) -> Iterator[Call | None]:
@@ -151,7 +152,7 @@ def _rollback(service: Service, named: str | None = None) -> Call | None:
     return Call(_for(service, f"{way_out}.yml") + lost, choice) if choice and choice.direction == REVERSE else None
 
 
-def _rename(service: Service, namespace: str) -> Call:
+def _rename(service: Service, namespace: str | None) -> Call:
     playbook = shlex.join(["rename_namespace.yml", "-e", f"timelock_rename_to={namespace}"])
     return Call(_for(service, playbook), Choice(RENAME, rename_to=namespace))
 

@@ -11,25 +11,35 @@ other settings is asked a second time.
 from __future__ import annotations
 
 import json
-from typing import Callable
+from collections.abc import Mapping
+from typing import Any, Callable, TypedDict
 
 from ..client_config.node_facts import NodeConfig
 from ..client_config.reading import TIMELOCK
 from ..client_config.timelock_connection import connection_of
+from ..look import NodeLook, Reach
 from ..refusal import Refusal
 from ..timelock.servers import parse_servers
 from .nodes import Node
 
 
-def first_reach_request(params: dict) -> dict | None:
-    """The option ``timelock`` of node_info for the ``params`` of client_config_info; None if nothing is to be tried."""
+class Question(TypedDict):
+    """The option ``timelock`` of node_info."""
+
+    servers: list[str]
+    ssl_json: str
+    connect: bool
+
+
+def first_reach_request(params: Mapping[str, Any]) -> Question | None:
+    """The question for the ``params`` of client_config_info; None if nothing is to be tried."""
     if not params["reach"] or not params["timelock"] or params["reverse"] or params["rename_to"]:
         return None
     ssl = {key: value for key, value in params["timelock"]["ssl"].items() if value}
     return _question(params, params["timelock"]["servers"], ssl)
 
 
-def _question(params: dict, servers: list[str], ssl: dict[str, str]) -> dict | None:
+def _question(params: Mapping[str, Any], servers: list[str], ssl: dict[str, str]) -> Question | None:
     try:
         parse_servers(servers)
     except Refusal:  # the plan refuses such a list
@@ -38,8 +48,9 @@ def _question(params: dict, servers: list[str], ssl: dict[str, str]) -> dict | N
 
 
 def reach_result(
-    params: dict, options: dict, facts: dict, rendered: str | None, ask: Callable[[dict], dict | None]
-) -> dict | None:
+    params: Mapping[str, Any], options: dict[str, Any], facts: NodeLook, rendered: str | None,
+    ask: Callable[[Question], Reach | None],
+) -> Reach | None:  # fmt: skip
     """The result ``reach`` of client_config_info.
 
     ``facts`` is the rest of that result; ``options`` and ``rendered`` as in NodeConfig.
@@ -57,8 +68,8 @@ def reach_result(
     except Refusal:
         return None
     if keeps_settings and own is not None:
-        servers = (params if params["new_list"] else config)["timelock"]["servers"]
-        question = _question(params, servers, own.ssl)
+        timelock = params["timelock"] if params["new_list"] else config["timelock"]
+        question = _question(params, timelock["servers"] if timelock else [], own.ssl)
         if question != first_reach_request(params):
             may_start = params["new_list"] or not Node.of({"name": "", "look": facts}).up
             answer = ask(question) if question and own.ssl and may_start else None

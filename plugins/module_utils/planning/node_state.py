@@ -54,9 +54,9 @@ class NodeState(NamedTuple):
         if not node.process.seen or node.serves_unseen:
             return cls()
         # The configuration of a node whose disk is full or read-only is not read, and its hold is seen all the same.
-        marked = node.mode == HELD if node.config else bool(node.probe.get("hold"))
+        marked = node.mode == HELD if node.config else bool(node.hold)
         intact = bool(node.probe.get("hold_intact"))
-        cause = node.probe.get("cause") or {}
+        cause = node.probe.get("cause")
         ready, restarted_at = node.workload.get("ready"), node.probe.get("restarted_at")
         unwell = IN_PART if ready else NOT_SERVING
         return cls(
@@ -66,8 +66,8 @@ class NodeState(NamedTuple):
             on_timelock=node.own_mode == TIMELOCK and (marked or not node.process.older_than_file),
             up_for=node.up_for,
             read_at=(node.facts.get("taken") or {}).get("wall"),
-            cause=cause.get("line"),
-            evidence=cause.get("evidence"),
+            cause=cause["line"] if cause else None,
+            evidence=cause["evidence"] if cause else None,
             start_timeout=node.probe.get("start_timeout"),
             restarts=node.probe.get("restarts") or 0,
             restarted_ago=restarted_at and max(0.0, node.probe["clock"] - restarted_at),

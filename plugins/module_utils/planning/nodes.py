@@ -6,10 +6,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from typing import Any, NamedTuple, TypedDict
 
+from ..look import Change, Config, Ends, Fault, Marker, NodeInfo, NodeLook, Objection, Switched, WorkloadInfo
 from ..node.files import switching
+from ..refusal import Refusal
 
 EMBEDDED_MODES = ("embedded", "leader")
 TIMELOCK = "timelock"
@@ -19,29 +22,62 @@ _START_SECONDS = 120.0
 """For how long a node counts as starting, if its probe does not tell its atlasdb_start_timeout."""
 
 
-@dataclass(frozen=True)
-class Process:
-    """The process of a node, as its probe saw it. ``seen`` is False where nobody could look."""
+class FleetNode(TypedDict, total=False):
+    """A host of the group atlasdb_services, as fleet_plan takes it. The filter fleet_nodes makes it."""
+
+    name: str
+    service: str
+    look: NodeLook | None
+
+    # Where it is, and what a run uses to hold and stop it. No two nodes may share one of these.
+    host: str
+    port: str
+    is_local: bool
+    workload: str
+    viewpoint: list[str]
+    config_path: str
+    runtime_path: str
+    unit: str
+    whose_manager: str
+    pid_file: str
+    start_command: str
+    stop_command: str
+
+    # The options of its service, and as text all ``variables`` in which the service's nodes must agree.
+    adopt_namespace: bool
+    accept_unproven: str
+    accept_identity: str
+    migration: str
+    is_new: bool
+    variables: dict[str, str]
+
+    # See named_nodes in plugin_utils/inventory/service_names.py.
+    named: dict[str, str]
+    in_group_of: list[str]
+    hides_group: bool
+    group: str | None
+
+    addresses: list[str]
+    """Those of its ``host``, where they are needed: it has no connection, and its store may be shared."""
+
+
+class Process(NamedTuple):
+    """The process of a node: see ProcessInfo. ``seen`` is False where nobody could look."""
 
     seen: bool
-    running: bool
-    older_than_file: bool
-    listening_anywhere: bool
-    listening: tuple
-    listening_own: tuple
-    sockets: tuple
-    connected: tuple
-    connected_others: tuple
-    suspended: tuple
+    running: bool = False
+    older_than_file: bool = False
+    listening_anywhere: bool = False
+    listening: Sequence[int] = ()
+    listening_own: Sequence[int] = ()
+    sockets: Sequence[Ends] = ()
+    connected: Sequence[str] = ()
+    connected_others: Sequence[str] = ()
+    suspended: Sequence[int] = ()
 
     @classmethod
-    def of(cls, facts: Mapping) -> Process:
-        """Build from ``process`` in a result of node_info, which may be empty."""
-        lists = ("listening", "listening_own", "sockets", "connected", "connected_others", "suspended")
-        running, older, anywhere = (
-            bool(facts.get(key)) for key in ("running", "older_than_file", "listening_anywhere")
-        )
-        return cls(bool(facts), running, older, anywhere, *(tuple(facts.get(key) or ()) for key in lists))
+    def of(cls, info: Mapping[str, Any]) -> Process:
+        return cls(bool(info), **{key: info[key] for key in cls._fields[1:] if info.get(key)})
 
 
 @dataclass(frozen=True)
@@ -54,29 +90,28 @@ class Node:
     """
 
     name: str
-    facts: Mapping
+    facts: NodeLook
     process: Process
-    addresses: tuple = ()
+    addresses: tuple[str, ...] = ()
 
     @classmethod
-    def of(cls, node: Mapping) -> Node:
-        """From a node as fleet_plan takes it."""
+    def of(cls, node: FleetNode) -> Node:
         facts = node["look"] or {}
         process = Process.of((facts.get("probe") or {}).get("process") or {})
         return cls(node["name"], facts, process, tuple(node.get("addresses") or ()))
 
     @property
-    def config(self) -> Mapping:
+    def config(self) -> Config:
         """Its configuration, empty where none was read."""
         return self.facts.get("config") or {}
 
     @property
-    def probe(self) -> Mapping:
+    def probe(self) -> NodeInfo:
         """The findings on the node other than its configuration."""
         return self.facts.get("probe") or {}
 
     @property
-    def workload(self) -> Mapping:
+    def workload(self) -> WorkloadInfo:
         """What only a workload of Kubernetes has; empty for a host."""
         return self.probe.get("workload") or {}
 
@@ -96,6 +131,12 @@ class Node:
     @property
     def namespace(self) -> str | None:
         return self.config.get("namespace")
+
+    @property
+    def store_servers(self) -> list[tuple[str | None, int]]:
+        """Each host of PostgreSQL in its configuration, with its port. A host that only it can resolve is None."""
+        way = self.config.get("way")
+        return list(zip(way["hosts"], way["ports"])) if way else []
 
     @property
     def running(self) -> bool:
@@ -171,12 +212,22 @@ class Node:
         return not self.config or self.runs_on_timelock or (self.own_mode == TIMELOCK and self.serves_unseen)
 
     @property
+    def anew(self) -> Change:
+        """What it would get now, if a run has given it its file for TimeLock; else empty."""
+        return self.facts.get("anew") or {}
+
+    @property
+    def hold(self) -> Marker:
+        """The marker of its hold; empty if it is not held."""
+        return self.probe.get("hold") or {}
+
+    @property
     def obeyed_epoch(self) -> int:
         """The highest epoch that the node has obeyed; 0 if it has obeyed no run."""
         return (self.probe.get("epoch") or {}).get("epoch", 0)
 
     @property
-    def switched(self) -> Mapping:
+    def switched(self) -> Switched:
         """The last change that a run made to the node's file; empty if there was none."""
         return self.probe.get("switched") or {}
 
@@ -185,7 +236,11 @@ class Node:
         """Whether a run has brought it to TimeLock, and its file is for embedded timestamps now."""
         return self.switched.get("how") == switching.SWITCHED and self.mode in EMBEDDED_MODES
 
+    def refusal(self, fault: Fault | Objection) -> Refusal:
+        """The refusal for a ``fault`` that its look has found."""
+        return Refusal(fault["code"], f"{self.name}: {fault['found']}", fault.get("do"))
 
-def config_of(node: Mapping) -> Mapping:
-    """The configuration of a ``node`` as fleet_plan takes it, empty where none was read."""
+
+def config_of(node: FleetNode) -> Config:
+    """The configuration of a ``node``, empty where none was read."""
     return (node["look"] or {}).get("config") or {}

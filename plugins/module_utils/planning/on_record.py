@@ -6,21 +6,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any
 
-from .course import MIGRATE, MIGRATED, REVERSED
+from ..stores.record import FlatRecord, Holder, Numbers
+from .course import MIGRATE, MIGRATED, REVERSED, WAS_PUT_BACK
 
 
 @dataclass(frozen=True)
 class OnRecord:
     """The record of a service: its lock, and what runs wrote down."""
 
-    document: Mapping
-
-    def get(self, key: str, otherwise: Any = None) -> Any:
-        return self.document.get(key, otherwise)
+    document: FlatRecord
 
     @property
     def unfinished(self) -> bool:
@@ -38,10 +35,29 @@ class OnRecord:
         return self.unfinished and bool(self.document.get("aborted"))
 
     @property
+    def rehearsal(self) -> str | None:
+        """The kind of the last run, if that was a rehearsal that has not ended well."""
+        return self.document.get("rehearsal")
+
+    @property
+    def was_put_back(self) -> bool:
+        """Whether the last run has given the nodes their previous files."""
+        return str(self.document.get("outcome")).startswith(WAS_PUT_BACK)
+
+    @property
     def epoch(self) -> int:
         return self.document.get("epoch", 0)
 
-    def holder_of_another(self, take_over: str | None, holder_gone: Callable[[dict], bool]) -> dict | None:
+    @property
+    def numbers(self) -> Numbers:
+        return self.document.get("numbers") or {}
+
+    @property
+    def namespaces(self) -> set[str | None]:
+        """The service's own: the one that it has, and those of its last rename."""
+        return {self.document.get("namespace"), self.document.get("rename_to"), self.document.get("renamed_from")}
+
+    def holder_of_another(self, take_over: str | None, holder_gone: Callable[[Holder], bool]) -> Holder | None:
         """The holder of the service's lock, if it blocks this run."""
         holder = self.document.get("holder")
         if not holder or holder["run_id"] == take_over or holder_gone(holder):
@@ -66,5 +82,5 @@ class OnRecord:
 
     def is_ts(self, number: int | None) -> bool:
         """Whether ``number`` is the TS of a migration that did not finish."""
-        ts = (self.document.get("numbers") or {}).get("bound")
+        ts = self.numbers.get("bound")
         return self.began == MIGRATE and ts is not None and number is not None and int(ts) == int(number)

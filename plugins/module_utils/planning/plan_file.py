@@ -7,9 +7,14 @@
 from __future__ import annotations
 
 import json
+from typing import Any, Mapping
 
 from .. import sizes
 from ..refusal import Refusal
+from .service_plan import PlanResult
+
+KeptPlan = Mapping[str, Any]
+"""A run's first plan, or the document in a plan's file. A hand may have put anything into that."""
 
 
 def require_readable(path: str) -> None:
@@ -22,7 +27,7 @@ def require_readable(path: str) -> None:
         raise Refusal("plan-stale", f"The file {path} cannot be read: {error.strerror}.", do) from None
 
 
-def parse_plan(text: str, name: str) -> dict:
+def parse_plan(text: str, name: str) -> KeptPlan:
     """The plan in the ``text`` of the file ``name``. Raises Refusal ``plan-stale``."""
     try:
         plan = json.loads(text.lstrip("\ufeff"))
@@ -31,3 +36,10 @@ def parse_plan(text: str, name: str) -> dict:
     if not isinstance(plan, dict):
         raise Refusal("plan-stale", f"{name} holds no plan.")
     return plan
+
+
+def kept_service(kept: KeptPlan | None, name: str) -> PlanResult:
+    """What the ``kept`` plan has of the service ``name``; empty if nothing."""
+    services = (kept or {}).get("services")
+    found = services.get(name) if isinstance(services, dict) else None
+    return found if isinstance(found, dict) else {}

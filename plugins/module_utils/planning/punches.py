@@ -8,18 +8,20 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterable, Mapping
-from dataclasses import asdict
+from itertools import islice
 
 from ..refusal import Refusal
 from ..stores.interface import Store
+from ..stores.punch import Punch as StoredPunch
 from .nodes import Node
+from .store_look import Punch, Punches
 
 _MINUTE, _HOUR, _DAY = 60_000, 3_600_000, 86_400_000
 _AGO = (0, 15 * _MINUTE, _HOUR, 4 * _HOUR, _DAY, 3 * _DAY, 7 * _DAY, 14 * _DAY, 30 * _DAY, 90 * _DAY, 365 * _DAY)
 _MOST_STEPS = 1000
 
 
-def read_punches(store: Store, nodes: Iterable[Node], hours: int, ahead: Mapping[str, int] | None = None) -> dict:
+def read_punches(store: Store, nodes: Iterable[Node], hours: int, ahead: Mapping[str, int] | None = None) -> Punches:
     """The punches in ``store`` up to now; see checks.wall_clock_checks. Writes nothing.
 
     ``ahead`` has the seconds by which the clock of each TimeLock server is ahead of this machine's. A few times in the
@@ -33,7 +35,7 @@ def read_punches(store: Store, nodes: Iterable[Node], hours: int, ahead: Mapping
     step = max(_MINUTE, hours * _HOUR * len(clocks) // _MOST_STEPS)
     period = [clock - ago for clock in clocks for ago in (range(0, hours * _HOUR + 1, step) if hours else _AGO)]
     before = [now - ago for ago in _AGO if hours and ago > hours * _HOUR]
-    probe: dict = {"now": now, "hours": hours, "nodes": {}, "punches": [], "servers": of_servers, "unread": None}
+    probe: Punches = {"now": now, "hours": hours, "nodes": {}, "punches": [], "servers": of_servers, "unread": None}
     try:
         found = iter(store.punches([*of_nodes.values(), *period, *before]))
         # These are read last, so that none of the others was written later.
@@ -41,11 +43,18 @@ def read_punches(store: Store, nodes: Iterable[Node], hours: int, ahead: Mapping
         probe["bound_written"] = store.bound_written()
     except Refusal as refusal:
         return {**probe, "unread": refusal.found}
-    probe["nodes"] = {name: punch and asdict(punch) for name, punch in zip(of_nodes, found)}
-    for key, times in (("punches", period), ("before", before)):
-        seen = {punch.at: asdict(punch) for _time, punch in zip(times, found) if punch}
-        probe[key] = [seen[at] for at in sorted(seen)]
-    return {**probe, "of_servers": [asdict(row) for row in latest]}
+    probe["nodes"] = {name: _told(punch) if punch else None for name, punch in zip(of_nodes, found)}
+    probe["punches"], probe["before"] = _in_order(islice(found, len(period))), _in_order(found)
+    return {**probe, "of_servers": [_told(row) for row in latest]}
+
+
+def _told(punch: StoredPunch) -> Punch:
+    return {"at": punch.at, "timestamp": punch.timestamp}
+
+
+def _in_order(punches: Iterable[StoredPunch | None]) -> list[Punch]:
+    seen = {punch.at: _told(punch) for punch in punches if punch}
+    return [seen[at] for at in sorted(seen)]
 
 
 def _distinct(clocks: Iterable[int]) -> list[int]:

@@ -2,14 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The plan of one service: its facts go through the checks of its way, and come out as one dictionary."""
+"""The plan of one service: its facts go through the checks of its way, and come out as a ServicePlan."""
 
 from __future__ import annotations
 
 from types import ModuleType
-from typing import Iterable
+from typing import Iterable, cast
 
 from ..refusal import Refusal
+from ..stores.record import Fence
 from . import sides
 from .checks import first_start, node_checks, store_checks, timelock_checks, wall_clock_checks
 from .checks.configuration_checks import is_on_another_timelock, lists_of_servers
@@ -21,6 +22,7 @@ from .facts import Request, Service
 from .node_state import NodeState
 from .nodes import HELD
 from .procedures import migrate, new_service, put_back, rehearsal, rename, rollback as reverse, server_list
+from .service_plan import ServicePlan
 from .sessions import others as other_sessions, visibility as session_visibility
 
 _UNSOUND = ("bound-", "store-reactivated", "config-mixed-active", "timelock-behind", "kvs-identity")
@@ -36,8 +38,8 @@ def procedure_for(request: Request) -> ModuleType:
     return new_service if request.is_new else ways[request.direction]
 
 
-def plan_service(service: Service, inventory_refusals: Iterable[Refusal | str]) -> dict:
-    """The plan, as a dictionary that holds no secret. ``inventory_refusals`` come from the inventory's checks."""
+def plan_service(service: Service, inventory_refusals: Iterable[Refusal | str]) -> ServicePlan:
+    """``inventory_refusals`` come from the inventory's checks."""
     procedure = procedure_for(service.request)
     present, course = sides.without_absent(service, procedure.course)
     findings = [finding for check in (check_workloads, *procedure.CHECKS) for finding in check(present, course)]
@@ -57,13 +59,11 @@ def plan_service(service: Service, inventory_refusals: Iterable[Refusal | str]) 
         stopped = [node for node in service.nodes if node.name in course.stop]
         notes += node_checks.note_stopped_along(stopped) + node_checks.note_unchecked_includes(stopped)
         notes += node_checks.note_inventory_slips(stopped) + node_checks.note_lost_settings(stopped)
-    return {
-        **_seen(service),
-        **_run(present, course, todo),
-        **_sides(service, present, course),
-        **_keys_of_procedure(service, present),
-        **_said(service, refusals, notes),
-    }
+    drifted = find_drift(service) + wall_clock_checks.find_timestamps_going_back(service)
+    plan = _seen(service)._replace(
+        refusals=[refusal.result() for refusal in refusals], drifted=[one.result() for one in drifted], notes=notes
+    )
+    return _with_procedure(_with_run(plan, present, course, todo), service, present)
 
 
 def _todo(request: Request, course: Course) -> str:
@@ -84,130 +84,112 @@ def _once(findings: list) -> list:
     return list({id(finding): finding for finding in findings if isinstance(finding, Refusal)}.values())
 
 
-def _seen(service: Service) -> dict:
+def _seen(service: Service) -> ServicePlan:
     """The observed state of the service, independent of what the run does."""
     store = service.store
-    return {
-        "service": service.name,
-        "nodes": service.names,
-        "coordinator": service.names[0],
-        "limit": service.request.limit,
-        "modes": {node.name: node.mode for node in service.nodes},
-        "store": store.get("state"),
-        "bound": store.get("bound"),
-        "backup": store.get("backup"),
-        "embedded": service.embedded,
-        "live": service.live,
-        "corroboration": store.get("corroboration") or [],
-        "identity": store.get("identity"),
-        "trust": store.get("trust"),
-        "use_unseen": wall_clock_checks.why_unseen(service),
-        "timelock": timelock_checks.describe_namespace(service),
-        "fresh_timestamp": service.fresh_timestamp,
-        "up": {node.name: node.up for node in service.nodes},
-        "node_states": {node.name: NodeState.of(node)._asdict() for node in service.nodes},
-        "rollback_needs": store_checks.rollback_needs(service),
-        "down": service.is_down and not service.request.is_new,
-        "start_commands": {node.name: node.probe.get("start_command") for node in service.nodes},
-        "has_served": first_start.has_served(service),
-        "used_servers": {node.name: used for node, used, _named in lists_of_servers(service)},
-        "rehearsed": service.record.get("rehearsed"),
-        "held_since": {
-            node.name: node.probe["hold"]["since"]
+    return ServicePlan(
+        service=service.name,
+        nodes=service.names,
+        coordinator=service.names[0],
+        limit=service.request.limit,
+        modes={node.name: node.mode for node in service.nodes},
+        store=store.get("state"),
+        bound=store.get("bound"),
+        backup=store.get("backup"),
+        embedded=service.embedded,
+        live=service.live,
+        corroboration=store.get("corroboration") or [],
+        identity=store.get("identity") or {},
+        trust=store.get("trust"),
+        use_unseen=wall_clock_checks.why_unseen(service),
+        timelock=timelock_checks.describe_namespace(service),
+        fresh_timestamp=service.fresh_timestamp,
+        up={node.name: node.up for node in service.nodes},
+        node_states={node.name: NodeState.of(node)._asdict() for node in service.nodes},
+        rollback_needs=store_checks.rollback_needs(service),
+        down=service.is_down and not service.request.is_new,
+        start_commands={node.name: node.probe.get("start_command") for node in service.nodes},
+        has_served=first_start.has_served(service),
+        used_servers={node.name: used for node, used, _named in lists_of_servers(service)},
+        rehearsed=service.record.document.get("rehearsed"),
+        held_since={
+            node.name: node.hold["since"]
             for node in service.nodes
-            if node.mode == HELD and not node.running and node.probe["hold"].get("since")
+            if node.mode == HELD and not node.running and node.hold.get("since")
         },
-        "proofs": session_visibility.probes_that_see_nodes(service),
-        "sessions_seen": session_visibility.sessions_seen(service),
-        "sessions_recalled": session_visibility.are_recalled(service),
-        "view": store.get("view"),
-        "known_clients": session_visibility.known_clients(service),
-        "digests": {node.name: node.facts.get("digest") for node in service.nodes},
-        "version": service.config.get("version"),
-        "own_begun": service.record.client_may_migrate,
-        "migrated": service.done or (service.request.is_new and service.all_on_timelock),
-        "on_another_timelock": is_on_another_timelock(service),
-        "uses_timelock": any(node.runs_on_timelock for node in service.nodes),
-        "renamed": service.renamed,
-        "resuming": service.record.unfinished,
-        "record": service.record.document or None,
-    }
+        proofs=session_visibility.probes_that_see_nodes(service),
+        sessions_seen=session_visibility.sessions_seen(service),
+        sessions_recalled=session_visibility.are_recalled(service),
+        view=store.get("view") or {},
+        known_clients=session_visibility.known_clients(service),
+        digests={node.name: node.facts.get("digest") for node in service.nodes},
+        version=service.config.get("version"),
+        own_begun=service.record.client_may_migrate,
+        migrated=service.done or (service.request.is_new and service.all_on_timelock),
+        on_another_timelock=is_on_another_timelock(service),
+        uses_timelock=any(node.runs_on_timelock for node in service.nodes),
+        renamed=service.renamed,
+        resuming=service.record.unfinished,
+        record=service.record.document or None,
+        namespace=service.namespace,
+        sides=sides.sides_now(service),
+        accounted_for=sides.accounted_for(service),
+        is_open=sides.is_open(service),
+    )
 
 
-def _run(service: Service, course: Course, todo: str) -> dict:
-    """What a run would do."""
-    on_record = service.record.get("fence")
+def _with_run(plan: ServicePlan, service: Service, course: Course, todo: str) -> ServicePlan:
+    """The ``plan`` with what a run would do with the nodes that are present."""
+    on_record = service.record.document.get("fence")
     moves = todo in MOVES and todo != GO_BACK
     corrected = [node.name for node in first_start.corrected_nodes(service)]
     without_new_file = {*course.left_out, *(set(service.names) - set(course.stop) if todo == START else ())}
     in_the_way = other_sessions.blocking_sessions(service, course)
-    return {
-        "todo": todo,
-        "nodes_to_stop": list(course.stop),
-        "turns": list(course.turns),
-        "corrected": corrected,
-        "rehearsal": ROLLING if service.request.rehearsal and course.turns else service.request.rehearsal,
-        "in_the_way": {what: [] for what in in_the_way} if todo == GO_BACK else in_the_way,
-        "migration": service.request.migration,
-        "repair": needed_repair(service),
-        "repairing": requested_repair(service),
+    return plan._replace(
+        todo=todo,
+        nodes_to_stop=list(course.stop),
+        turns=list(course.turns),
+        corrected=corrected,
+        rehearsal=ROLLING if service.request.rehearsal and course.turns else service.request.rehearsal,
+        in_the_way={what: [] for what in in_the_way} if todo == GO_BACK else in_the_way,
+        migration=service.request.migration,
+        repair=needed_repair(service),
+        repairing=requested_repair(service),
         # The recorded fence is written again if another run has finished the service since the first plan.
-        "fence": _fence(service) if moves and service.request.direction == MIGRATE else on_record,
-        "diffs": {
-            node.name: (node.facts.get("anew" if node.name in corrected else "planned") or {}).get("diff", "")
+        fence=_fence(service) if moves and service.request.direction == MIGRATE else on_record,
+        diffs={
+            node.name: (node.anew if node.name in corrected else node.facts.get("planned") or {}).get("diff", "")
             for node in service.nodes
             if (moves or todo == NEW) and node.name not in without_new_file
         },
-    }
+        absent=list(service.absent),
+        nodes_left_out={name: why.result() for name, why in course.left_out.items()},
+        only_back=course.only_back,
+        quorum=sides.quorum_to_go_on(service),
+    )
 
 
-def _sides(service: Service, present: Service, course: Course) -> dict:
-    """Where each node may live, and which ones the run can do without."""
-    return {
-        "sides": sides.sides_now(service),
-        "accounted_for": sides.accounted_for(service),
-        "absent": list(present.absent),
-        "nodes_left_out": {name: why.result() for name, why in course.left_out.items()},
-        "only_back": course.only_back,
-        "is_open": sides.is_open(service),
-        "quorum": sides.quorum_to_go_on(present),
-    }
-
-
-def _fence(service: Service) -> dict | None:
+def _fence(service: Service) -> Fence | None:
     """The login to shut out and its replacement; None without a fence."""
     look = service.store.get("fence") or {}
-    return {"old": look["old"], "new": look["new"]} if look.get("new") else None
+    return cast(Fence, {"old": look["old"], "new": look["new"]}) if look.get("new") else None
 
 
-def _keys_of_procedure(service: Service, present: Service) -> dict:
-    """The plan's keys that apply to only one way, and are unset on the others."""
-    found: dict = {
-        "namespace": service.namespace,
-        "renamed_from": None,
-        "highest_issued": None,
-        "highest_proved": False,
-    }
-    record = service.record
+def _with_procedure(plan: ServicePlan, service: Service, present: Service) -> ServicePlan:
+    """The ``plan`` with the fields that only a rollback or a rename has."""
     if service.request.direction == REVERSE:
-        # This is the number that the checks have accepted, and they see only the nodes that are present.
-        found["highest_issued"] = reverse.highest_issued(present)
-        found["highest_proved"] = reverse.proved_highest(service) is not None
-        # The nodes elect a leader, and any of them may be the one that does not start.
-        found["start_first"] = service.names
-    if service.request.direction == RENAME:
-        found.update(namespace=service.request.rename_to, renamed_from=rename.former(service))
-        found["renames_back"] = service.is_to_be_renamed_back or bool(
-            service.renaming_to and record.get("renames_back")
+        return plan._replace(
+            # This is the number that the checks have accepted, and they see only the nodes that are present.
+            highest_issued=reverse.highest_issued(present),
+            highest_proved=reverse.proved_highest(service) is not None,
+            # The nodes elect a leader, and any of them may be the one that does not start.
+            start_first=service.names,
         )
-    return found
-
-
-def _said(service: Service, refusals: list, notes: list) -> dict:
-    return {
-        "refusals": [refusal.result() for refusal in refusals],
-        "drifted": [
-            refusal.result() for refusal in find_drift(service) + wall_clock_checks.find_timestamps_going_back(service)
-        ],
-        "notes": notes,
-    }
+    if service.request.direction == RENAME:
+        goes_on_back = bool(service.renaming_to and service.record.document.get("renames_back"))
+        return plan._replace(
+            namespace=service.request.rename_to,
+            renamed_from=rename.former(service),
+            renames_back=service.is_to_be_renamed_back or goes_on_back,
+        )
+    return plan

@@ -10,16 +10,29 @@ Ansible and the journal carry a service's plan as a dictionary: ``ServicePlan.re
 
 from __future__ import annotations
 
-from typing import Any, Literal, Mapping, NamedTuple, Sequence, TypedDict
+from typing import Any, Literal, Mapping, NamedTuple, Sequence, TypedDict, Union
 
 from ..identity import Identity
+from ..run.journal_line import Witness
+from ..stores.clients.sessions import View
 from ..stores.record import Fence, FlatRecord, Rehearsed
+from ..stores.session_names import LockHolder, Session
+from .course import REFUSED
 
 NOTHING: Any = {}
 """The default of a field that is a dictionary."""
 
 PlanResult = Mapping[str, object]
 """A ServicePlan as a dictionary."""
+
+
+class Reason(TypedDict):
+    """A Refusal as a plan carries it: its ``code``, what was ``found``, what to ``do``, and all three in ``msg``."""
+
+    code: str
+    found: str
+    do: str
+    msg: str
 
 
 class Seen(TypedDict):
@@ -29,7 +42,7 @@ class Seen(TypedDict):
     sessions: bool
 
 
-InTheWay = Mapping[Literal["sessions", "locks"], Sequence[Mapping[str, Any]]]
+InTheWay = Mapping[Literal["sessions", "locks"], Sequence[Union[Session, LockHolder]]]
 """The sessions of others at PostgreSQL, and those that have locks on the timestamp table."""
 
 
@@ -42,13 +55,13 @@ class ServicePlan(NamedTuple):
     """0.1.0: Its place among the services of the plan, from 0."""
     namespace: str | None = None
     """0.1.0: Its namespace; for a rename, the new one."""
-    version: str = ""
-    """0.1.0: The version of its AtlasDB client."""
+    version: str | None = None
+    """0.1.0: The version of its AtlasDB client; None if no configuration was read."""
     limit: str = ""
     """0.5.0: The pattern for --limit that selects its nodes."""
-    refusals: Sequence[dict[str, Any]] = ()
+    refusals: Sequence[Reason] = ()
     """0.1.0: Why no run may work on it."""
-    drifted: Sequence[dict[str, Any]] = ()
+    drifted: Sequence[Reason] = ()
     """0.1.0: What is wrong with it, although it refuses no run."""
     notes: Sequence[str] = ()
     """0.1.0: What the plan has found and accepted."""
@@ -106,7 +119,7 @@ class ServicePlan(NamedTuple):
     """0.1.0: Whether embedded nodes can use the bound."""
     identity: Identity = NOTHING
     """0.1.0: What tells this store from every other."""
-    corroboration: Sequence[dict[str, Any]] = ()
+    corroboration: Sequence[Witness] = ()
     """0.1.0: The other timestamps in the store."""
     trust: str | None = None
     """0.1.0: How the store's certificate is verified; None if no configuration says where the store is."""
@@ -116,7 +129,7 @@ class ServicePlan(NamedTuple):
     """0.1.0: Whether an unfinished run is on record."""
     own_begun: bool = False
     """0.1.0: Whether that run has started a node that may invalidate the store itself at any time."""
-    view: dict[str, Any] = NOTHING
+    view: View = NOTHING
     """0.1.0: How the sessions at the store are observed."""
     proofs: Mapping[str, Seen] = NOTHING
     """0.1.0: Which probes see each node now."""
@@ -183,7 +196,7 @@ class ServicePlan(NamedTuple):
     choice: Mapping[str, Any] | None = None
     """0.5.0: The fields of ways_out.Choice, if resume.yml or abort.yml has something to do."""
     nodes_left_out: Mapping[str, dict[str, Any]] = NOTHING
-    """0.5.0: The nodes that the run will not start, each with the reason."""
+    """0.5.0: The nodes that the run will not start, each with the reason as the result of a failed task."""
     only_back: bool = False
     """0.5.0: Whether one of those cannot be proved gone, so that the run can only put the others back."""
     is_open: bool = False
@@ -198,12 +211,16 @@ class ServicePlan(NamedTuple):
 
     def result(self) -> PlanResult:
         """The plan as fleet_plan returns it, with null for what was not read."""
-        unread = {"version": self.version or None, "identity": self.identity or None, "view": self.view or None}
+        unread = {"identity": self.identity or None, "view": self.view or None}
         unset = {"start_first": not self.start_first, "renames_back": self.renames_back is None}
         return {key: value for key, value in {**self._asdict(), **unread}.items() if not unset.get(key)}
 
+    def refused_for(self, refusals: Sequence[Reason]) -> ServicePlan:
+        """The plan with these ``refusals`` in place of its own."""
+        return self._replace(todo=REFUSED, refusals=refusals, diffs={})
+
     @property
-    def findings(self) -> list[dict[str, Any]]:
+    def findings(self) -> list[Reason]:
         """The refusals, and what is wrong with the service although it refuses no run."""
         return [*self.refusals, *self.drifted]
 
@@ -234,7 +251,7 @@ class FleetPlan(TypedDict):
     """0.1.0: The plan of each, by name."""
     servers: list[str]
     """0.1.0: The servers of TimeLock that the plan is for."""
-    refusals: list[dict[str, Any]]
+    refusals: list[Reason]
     """0.1.0: The refusals that belong to no single service."""
     reasons: list[str]
     """0.1.0: All refusals, in words."""
@@ -252,6 +269,23 @@ class FleetPlan(TypedDict):
     """0.1.0: The changes to the configuration files, as lines of text."""
     rehearsal_lines: list[str]
     """0.3.0: Whether and when each service that is to be migrated was rehearsed."""
+
+
+class Expected(TypedDict):
+    """The ``outage_seconds`` by service, the ``run_seconds`` from first step to last, and the same in ``lines``."""
+
+    outage_seconds: dict[str, float]
+    run_seconds: float | None
+    lines: list[str]
+
+
+class RunPlan(FleetPlan, total=False):
+    """The fleet's plan as a run keeps it, in timelock_plan."""
+
+    run_id: str
+    """0.1.0: The run's name."""
+    expected: Expected
+    """0.2.0: How long it will take."""
 
 
 def service_plans(services: Mapping[str, PlanResult]) -> dict[str, ServicePlan]:

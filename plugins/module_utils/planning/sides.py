@@ -65,7 +65,7 @@ def _is_in_use(service: Service, side: str) -> bool:
 
 def _belies(node: Node, noted: str) -> bool:
     """Whether a node that has answered, though its configuration was not read, is not as the record has it."""
-    return bool(node.probe) and (noted == HELD or bool(node.probe.get("hold"))) and not node.is_held_and_down
+    return bool(node.probe) and (noted == HELD or bool(node.hold)) and not node.is_held_and_down
 
 
 def is_open(service: Service) -> bool:
@@ -73,8 +73,8 @@ def is_open(service: Service) -> bool:
     goal = goal_of(service)
     if service.request.direction == REVERSE:
         return service.live
-    is_noted = service.invalidated and bool(service.sides_on_record) and service.record.get("sides")["open"] == goal
-    return is_noted and all(side in (HELD, goal) for side in sides_now(service).values())
+    is_noted = bool(service.sides_on_record) and service.record.document["sides"]["open"] == goal
+    return service.invalidated and is_noted and all(side in (HELD, goal) for side in sides_now(service).values())
 
 
 def why_absent(node: Node) -> Refusal | None:
@@ -83,14 +83,14 @@ def why_absent(node: Node) -> Refusal | None:
         return unread_host(node.name, node.facts)
     problems = [] if node.config else node.facts.get("problems") or []
     if [one["code"] for one in problems] == [NOT_WRITABLE]:
-        return Refusal(NOT_WRITABLE, f"{node.name}: {problems[0]['found']}", problems[0].get("do"))
+        return node.refusal(problems[0])
     return None
 
 
 def accounted_for(service: Service) -> list[str]:
     """The nodes that need no new proof: they are held and gone on record, or can only live at the goal."""
     request, record = service.request, service.record
-    needs_all = request.rehearsal or request.puts_back or record.get("repair")
+    needs_all = request.rehearsal or request.puts_back or record.document.get("repair")
     if not record.unfinished or needs_all or check_no_other_procedure(service):
         return []
     sides, goal = sides_now(service), goal_of(service)
@@ -147,7 +147,7 @@ def _can_go_back(rest: Service, sides: Mapping[str, str]) -> bool:
         origin = EMBEDDED if rest.state == ACTIVE and not record.client_may_migrate else None
     else:
         is_untouched = rest.invalidated and not rest.renamed and record.began == request.direction
-        origin = timelock_side(record.get("namespace")) if is_untouched else None
+        origin = timelock_side(record.document.get("namespace")) if is_untouched else None
     nodes = {name: Standing(side, fault=name if name in rest.absent else None) for name, side in sides.items()}
     return all(side_of(node) == origin for node in rest.read) and bool(decide_starts(origin, nodes).now)
 

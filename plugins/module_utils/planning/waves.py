@@ -8,10 +8,19 @@ from __future__ import annotations
 
 import os
 from collections.abc import Mapping, Sequence
+from typing import TypedDict
 
 from .course import MOVES
+from .service_plan import PlanResult, ServicePlan, service_plans
 
 NO_HOST = "all:!all"
+
+
+class Waves(TypedDict):
+    order: list[str]
+    sizes: list[int]
+    at_once: int
+    widest: int
 
 
 def sizes_of(said: list | int | str) -> list:
@@ -23,7 +32,9 @@ def sizes_of(said: list | int | str) -> list:
     return sizes
 
 
-def waves(services: dict, per_wave: list | int | str, side_by_side: int = 1, forks: int | None = None) -> dict:
+def waves(
+    services: Mapping[str, PlanResult], per_wave: list | int | str, side_by_side: int = 1, forks: int | None = None
+) -> Waves:
     """The hosts in the ``order`` of the play, whole services together, and the ``sizes`` of its batches in hosts.
 
     ``services`` are plans by name. ``per_wave`` counts services, and its last number holds for all later waves, as with
@@ -36,12 +47,12 @@ def waves(services: dict, per_wave: list | int | str, side_by_side: int = 1, for
     Services that share a file are never in one wave.
     """
     sizes = sizes_of(per_wave)
-    moving = {name: plan for name, plan in services.items() if plan["todo"] in MOVES}
+    moving = {name: plan for name, plan in service_plans(services).items() if plan.todo in MOVES}
     at_once = min(side_by_side or processors(), forks or len(moving), len(moving))
-    own = max((len(plan["nodes"]) for plan in moving.values()), default=1)
+    own = max((len(plan.nodes) for plan in moving.values()), default=1)
     if at_once > 1:
         sizes[-1] = len(moving)
-    hosts = {name: plan["nodes"][:1] if at_once > 1 else plan["nodes"] for name, plan in moving.items()}
+    hosts = {name: plan.nodes[:1] if at_once > 1 else plan.nodes for name, plan in moving.items()}
     rounds = [[host for name in names for host in hosts[name]] for names in rounds_without_shared_files(moving, sizes)]
     order = [host for wave in rounds for host in wave] or [NO_HOST]
     sizes = [len(wave) for wave in rounds] or [1]
@@ -54,7 +65,7 @@ def processors() -> int:
     return len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
 
 
-def rounds_without_shared_files(plans: Mapping[str, Mapping], sizes: Sequence[int]) -> list[list[str]]:
+def rounds_without_shared_files(plans: Mapping[str, ServicePlan], sizes: Sequence[int]) -> list[list[str]]:
     """The names of ``plans`` in rounds of these ``sizes``, of which the last holds for all later ones.
 
     A service that shares a file with one of its round waits for a later round.
@@ -67,7 +78,7 @@ def rounds_without_shared_files(plans: Mapping[str, Mapping], sizes: Sequence[in
         for name in waiting:
             if len(taken) == size:
                 break
-            if not any(other in taken for other in plans[name].get("shares_with", ())):
+            if not any(other in taken for other in plans[name].shares_with):
                 taken[name] = None
         rounds.append(list(taken))
         waiting = [name for name in waiting if name not in taken]

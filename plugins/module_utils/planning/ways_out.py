@@ -59,9 +59,9 @@ def _to_resume(service: Service, highest_issued: str | None) -> Choice | None:
     if record.began == REVERSE:
         return _rollback(service, highest_issued)
     if record.began == RENAME:
-        return Choice(RENAME, rename_to=record.get("rename_to"))
+        return Choice(RENAME, rename_to=record.document.get("rename_to"))
     if record.began == MIGRATE:
-        begun = Choice(repair=bool(record.get("repair")), rehearsal=record.get("rehearsal"))
+        begun = Choice(repair=bool(record.document.get("repair")), rehearsal=record.rehearsal)
         # Only another procedure can go on from a store that somebody else has invalidated.
         is_overtaken = (needed_repair(service) and not begun.repair) or (begun.rehearsal and service.invalidated)
         return None if is_overtaken else begun
@@ -81,9 +81,9 @@ def _to_abort(service: Service, highest_issued: str | None) -> Choice | None:
         can_be_undone = rollback.highest_issued is None and _is_still_on_timelock(service)
         return rollback._replace(puts_back=can_be_undone)
     if record.began == RENAME:
-        if service.renamed and not record.get("renames_back"):
-            return Choice(RENAME, rename_to=record.get("renamed_from"))
-        return Choice(RENAME, rename_to=record.get("rename_to"), puts_back=not record.get("renames_back"))
+        if service.renamed and not record.document.get("renames_back"):
+            return Choice(RENAME, rename_to=record.document.get("renamed_from"))
+        return Choice(RENAME, rename_to=service.renaming_to, puts_back=not record.document.get("renames_back"))
     if not _list_begun(service):
         return None
     # A node that has its new file has no kept one to be given back.
@@ -104,12 +104,12 @@ def number_to_vouch_for(service: Service) -> str | None:
     TimeLock may have come back, issued more, and gone again. The record's word is enough only once the bound is live,
     or where no node was ever on TimeLock.
     """
-    is_proved = service.record.get("highest_proved") and len(service.embedded) == len(service.read)
+    is_proved = service.record.document.get("highest_proved") and len(service.embedded) == len(service.read)
     return _number_on_record(service) if timelock_is_away(service) and not (service.live or is_proved) else None
 
 
 def _number_on_record(service: Service) -> str | None:
-    number = service.record.get("highest_issued")
+    number = service.record.document.get("highest_issued")
     return str(number) if number and service.record.began == REVERSE else None
 
 
@@ -120,7 +120,7 @@ def timelock_is_away(service: Service) -> bool:
 
 def _is_still_on_timelock(service: Service) -> bool:
     """Whether a rollback has changed neither store nor file of a service that had been migrated to the end."""
-    bound = (service.record.get("numbers") or {}).get("bound")
+    bound = service.record.numbers.get("bound")
     undoes_a_migration = bound is not None and int(bound) == service.store.get("backup") and not has_ended(service)
     return not (service.live or service.embedded or undoes_a_migration) and has_served(service)
 
@@ -140,11 +140,11 @@ def _list_begun(service: Service) -> list[str] | None:
     if not _is_migrated(service):
         return None
     if "new_list" in record.document:
-        return in_order(record.get("new_list") or []) or None
+        return in_order(record.document.get("new_list") or []) or None
     obeying = [node for node in service.read if 0 < node.obeyed_epoch == record.epoch]
     # 0.2.0 named no playbook there, and had no other one that holds a node of a finished service.
     told = [node.probe["epoch"].get("playbook", SERVER_LIST if node.mode == HELD else None) for node in obeying]
-    return in_order(list(service.request.servers)) if record.get("holder") and SERVER_LIST in told else None
+    return in_order(list(service.request.servers)) if record.document.get("holder") and SERVER_LIST in told else None
 
 
 def note_on_choice(way_out: str, service: Service, choice: Choice | None) -> list[str]:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Any, cast
 
 from ..operations.kvs_login import kvs_login
-from ..planning.service_plan import Fence
+from ..stores.record import Fence
 from .checks.migration import are_young
 from .coordinator import Coordinator
 from .given import Given, Known

@@ -14,6 +14,7 @@ from itertools import islice
 from ..planning.checks.reach_checks import is_of_reach
 from ..planning.outputs.document import REPORT, document
 from ..planning.outputs.verdict import FAILED
+from ..planning.service_plan import ServicePlan, service_plans
 from ..run import journal
 from ..run.journal_line import Line
 from . import folder
@@ -43,7 +44,7 @@ def file_of(params: dict, ending: str) -> str:
 
 def patches_of(params: dict) -> list[str]:
     """The patches that the run has left for the charts of its workloads."""
-    nodes = (node for service in params["plan"]["services"].values() for node in service["nodes"])
+    nodes = (node for service in service_plans(params["plan"]["services"]).values() for node in service.nodes)
     paths = (journal.patch_file(params["directory"], params["plan"]["run_id"], node) for node in nodes)
     return list(filter(os.path.exists, paths))
 
@@ -62,7 +63,7 @@ def report_of(params: dict, made: str, by: dict) -> dict:
         told = {**end, **ended[name], **history(lines[name], name)}
         # The journal ends before the last reading.
         told["outcome"] = FAILED if end["outcome"] == FAILED else told["outcome"]
-        ends[name] = {**told, "unchecked": unchecked(plan["services"][name], told, plan["servers"], params)}
+        ends[name] = {**told, "unchecked": unchecked(ServicePlan.of(services[name]), told, plan["servers"], params)}
     told = {key: params[key] for key in ("playbook", "server_version")}
     told["ended"] = params.get("ended") or made
     told["command"] = next((end.get("command") for end in ends.values() if end["outcome"] == FAILED), None)
@@ -74,8 +75,9 @@ def _as_tried(service: dict, lines: list[Line]) -> dict:
     again = [line["plan"]["services"] for line in lines if "plan" in line and line["step"] == "prepare"]
     if not again:
         return service
-    tried = filter(is_of_reach, again[0][service["service"]]["notes"])
-    return {**service, "notes": [*(note for note in service["notes"] if not is_of_reach(note)), *tried]}
+    first = ServicePlan.of(service)
+    tried = filter(is_of_reach, ServicePlan.of(again[0][first.service]).notes)
+    return {**service, "notes": [*(note for note in first.notes if not is_of_reach(note)), *tried]}
 
 
 _IN_SHORT = ("outcome", "already", "ts", "fresh_before_start", "outage_seconds", "window_seconds", "failure", "left")

@@ -8,10 +8,11 @@ from __future__ import annotations
 
 import time
 from datetime import datetime
+from typing import cast
 
 from ..planning.outputs.failed_services import after_interruption, commands_of
 from ..planning.outputs.verdict import FAILED, Terminal, verdict
-from ..planning.service_plan import ServicePlan
+from ..planning.service_plan import RunPlan, ServicePlan, service_plans
 from ..procedures.table import PUT_BACK
 from ..run import journal
 from ..run.holder import YOUNG_SECONDS, holder_gone
@@ -43,9 +44,9 @@ def report_input_from_journal(lines: list[Line], terminal: Terminal | None = Non
         return None
     last = planned[-1]
     services = {name: service for line in planned for name, service in line["plan"]["services"].items()}
-    plan = {**last["plan"], "run_id": last["run"], "services": services}
+    plan = cast(RunPlan, {**last["plan"], "run_id": last["run"], "services": services})
     down = left_down(lines)
-    voices = {name: _recorded(lines, service, down.get(name)) for name, service in services.items()}
+    voices = {name: _recorded(lines, service, down.get(name)) for name, service in service_plans(services).items()}
     settings = {key: last[key] for key in journal.SETTINGS}
     ended_at = {"ended": lines[-1]["time"], "of": last["by"]}
     terminal = terminal or Terminal()
@@ -56,9 +57,9 @@ def report_input_from_journal(lines: list[Line], terminal: Terminal | None = Non
     return {"plan": plan, "verdict": told, **settings, **ended_at}
 
 
-def _recorded(lines: list[Line], service: Result, down: Result | None) -> Result:
+def _recorded(lines: list[Line], service: ServicePlan, down: Result | None) -> Result:
     """What the service's coordinator would have said at the end."""
-    own = [line for line in lines if line["service"] == service["service"]]
+    own = [line for line in lines if line["service"] == service.service]
     if ended(own, service).get("outcome", FAILED) != FAILED:
         return {"timelock_released": {"epoch": own[-1].get("epoch")}}
     last = [line for line in own if line["step"] != PUT_BACK][-1]

@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 
 from ..bound import ACTIVE
 from ..planning.outputs.verdict import DONE as OUTCOME_OF, FAILED, MIGRATED, as_text
-from ..planning.service_plan import ServicePlan
+from ..planning.service_plan import ServicePlan, service_plans
 from ..procedures.table import PUT_BACK
 from ..run import journal
 from ..run.journal_line import Line
@@ -32,15 +32,16 @@ def ends_of(lines: Mapping[str, list[Line]], services: Mapping, directory: str) 
 
     The outage of a resumed run began in an earlier one, whose journal is looked for in ``directory``.
     """
-    begun = {name: Part(ServicePlan.of(plan), lines[name]) for name, plan in services.items() if lines[name]}
+    plans = service_plans(services)
+    begun = {name: Part(plan, lines[name]) for name, plan in plans.items() if lines[name]}
     earlier = earlier_parts(directory, begun)
-    ends = {name: ended(lines[name], plan, earlier.get(name, ())) for name, plan in services.items()}
+    ends = {name: ended(lines[name], plan, earlier.get(name, ())) for name, plan in plans.items()}
     for name, part in begun.items():
         ends[name]["node_times"] = node_times([*earlier[name], part])
     return ends
 
 
-def ended(lines: list[Line], plan: dict, earlier: Sequence[Part] = ()) -> dict:
+def ended(lines: list[Line], plan: ServicePlan, earlier: Sequence[Part] = ()) -> dict:
     """``outcome``, ``ts``, ``fresh_before_start``, ``outage_seconds``, ``window_seconds`` and ``down_since``, as far as
     ``lines`` and the ``earlier`` runs tell.
 
@@ -48,22 +49,22 @@ def ended(lines: list[Line], plan: dict, earlier: Sequence[Part] = ()) -> dict:
     if its last effect, recording the outcome, was done. It counts as failed only if it was put back, or its last effect
     is not known to be done: a line may be missing only because it could not be written.
     """
-    own = [line for line in lines if line["service"] == plan["service"]]
+    own = [line for line in lines if line["service"] == plan.service]
     effects = [line for line in own if "effect" in line]
     if not effects:
         return {}
-    part = Part(ServicePlan.of(plan), own)
+    part = Part(plan, own)
     last = part.steps[-1]
     well = _at(own, last, "handover_record", DONE)
     failed = effects[-1]["came"] not in DONE or any(line["step"] == PUT_BACK for line in effects)
-    told: dict = {"outcome": OUTCOME_OF.get(plan["todo"], MIGRATED) if well else FAILED if failed else None}
+    told: dict = {"outcome": OUTCOME_OF.get(plan.todo, MIGRATED) if well else FAILED if failed else None}
     read = _seen(own, "read", journal.LOOKS["timestamp_info"])
     told["ts"] = None if read is None else as_text(read.get("bound" if read.get("state") == ACTIVE else "backup"))
     fresh = _seen(own, "read_back", journal.LOOKS["timelock_info"])
     told["fresh_before_start"] = None if fresh is None else as_text(fresh.get("fresh_timestamp"))
     outage = outage_of([*earlier, part])
     if outage and outage.since:
-        told["down_since"] = outage.since if outage.gone == set(plan["nodes"]) else None
+        told["down_since"] = outage.since if outage.gone == set(plan.nodes) else None
     elif outage and outage.began:
         told["outage_seconds"] = outage.seconds
         started = [change.time for change in part.changes if not change.is_stop]

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from ..planning.checks.reach_checks import NOT_CHECKED
 from ..planning.outputs.verdict import DONE, FAILED, MIGRATED
+from ..planning.service_plan import ServicePlan
 from ..procedures.table import procedure_taken, steps_of, title
 from ..stores.clients.sessions import HOSTS, NODES
 from ..stores.opening import NONE, OFF, UNNAMED
@@ -22,7 +23,7 @@ UNPROVABLE = (
 )
 
 
-def unchecked(plan: dict, end: dict, servers: list, settings: dict) -> list:
+def unchecked(plan: ServicePlan, end: dict, servers: list, settings: dict) -> list:
     """The omitted checks, as sentences.
 
     ``plan`` is the service's plan, ``end`` its outcome with its history, and ``servers`` TimeLock's URLs. ``settings``
@@ -32,14 +33,14 @@ def unchecked(plan: dict, end: dict, servers: list, settings: dict) -> list:
         touched = end["outcome"] in (MIGRATED, *DONE.values(), FAILED) and not end["already"]
         return [_NOT_WRITTEN] if touched else []
     of_service = [*_of_clients(plan), *_of_numbers(end), *_of_nodes(end), *_of_store(plan), *_of_notes(plan)]
-    return [*of_service, *_of_timelock(servers, settings), *_not_reached(plan["todo"], end)]
+    return [*of_service, *_of_timelock(servers, settings), *_not_reached(plan.todo, end)]
 
 
 _NOT_WRITTEN = "Anything: the run's journal, from which this page is made, tells nothing of this service."
 
 
-def _of_clients(plan: dict) -> list:
-    view = plan["view"] or {}
+def _of_clients(plan: ServicePlan) -> list:
+    view = plan.view
     found = list(view.get("unseen") or [])
     if view.get("kind") == NODES:
         found.append("Whether a client runs on a host that is no node's: only the nodes' own hosts were looked at.")
@@ -74,14 +75,14 @@ _UNVERIFIED = {
 }
 
 
-def _of_store(plan: dict) -> list:
-    why, unseen = _UNVERIFIED.get(plan["trust"]), plan["use_unseen"]
+def _of_store(plan: ServicePlan) -> list:
+    why, unseen = _UNVERIFIED.get(plan.trust), plan.use_unseen
     found = [f"Who the store is: {why}."] if why else []
     return found + ([f"Whether the running service writes to the store that was read. {unseen}"] if unseen else [])
 
 
-def _of_notes(plan: dict) -> list:
-    said = [note[len(NOT_CHECKED) :] for note in plan["notes"] if note.startswith(NOT_CHECKED)]
+def _of_notes(plan: ServicePlan) -> list:
+    said = [note[len(NOT_CHECKED) :] for note in plan.notes if note.startswith(NOT_CHECKED)]
     return [f"{one[0].upper()}{one[1:].rstrip('.')}." for one in said]
 
 

@@ -14,7 +14,7 @@ import re
 from collections.abc import Callable, Mapping
 from functools import lru_cache
 from math import isfinite
-from typing import Any, NamedTuple
+from typing import Any, Dict, NamedTuple
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.module_utils.common.validation import check_type_list
@@ -27,6 +27,8 @@ from ...module_utils.stores.postgres.parameters import hosts_of
 from .internal_variables import COLLECTION, read_yaml
 
 Test = Callable[[Any], bool]
+Option = Dict[str, Any]
+"""An entry of an argument spec."""
 
 
 class Kind(NamedTuple):
@@ -37,7 +39,7 @@ class Kind(NamedTuple):
     is_shown: bool = True
 
 
-def _declared_in(*roles: str) -> dict[str, dict]:
+def _declared_in(*roles: str) -> dict[str, Option]:
     specs = [read_yaml(COLLECTION / "roles" / role / "meta/argument_specs.yml")["argument_specs"] for role in roles]
     return {name: option for spec in specs for entry in spec.values() for name, option in entry["options"].items()}
 
@@ -47,7 +49,7 @@ OPTION_NAMES = frozenset({*_OF_A_HANDOVER, *_declared_in("timelock_server", "tim
 
 
 @lru_cache(maxsize=None)
-def _is_valid(value: Any, of_type: str, elements: str | None, choices: tuple | None) -> bool:
+def _is_valid(value: Any, of_type: str, elements: str | None, choices: tuple[str, ...] | None) -> bool:
     """Whether Ansible takes ``value`` for an option that is declared so. A tuple stands for a list."""
     option = {"type": of_type, "elements": elements, "choices": choices, "required": True}
     given = list(value) if isinstance(value, tuple) else value
@@ -57,7 +59,7 @@ def _is_valid(value: Any, of_type: str, elements: str | None, choices: tuple | N
         return False
 
 
-def _validator(option: Mapping) -> Test:
+def _validator(option: Option) -> Test:
     declared = option["type"], option.get("elements"), tuple(option.get("choices", ())) or None
 
     def is_valid(value: Any) -> bool:
@@ -189,7 +191,7 @@ _JUDGED_WHERE_READ = (
 """The plan, or the probe of a node, refuses these with codes of their own."""
 
 
-def kind_of(name: str, option: Mapping) -> Kind:
+def kind_of(name: str, option: Option) -> Kind:
     """The kind of the option ``name``, which its role declares as ``option``."""
     if name in _WIDER:
         return _WIDER[name]

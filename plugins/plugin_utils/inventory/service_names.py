@@ -11,7 +11,6 @@ depth and alphabet. The other service may then lose a node, which keeps issuing 
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
 
 from ansible.errors import AnsibleError
 from ansible.inventory.group import Group, to_safe_group_name
@@ -19,14 +18,17 @@ from ansible.inventory.host import Host
 from ansible.template import Templar
 
 from ...module_utils.planning.grouping import grouped
-from .task_variables import TaskVariables
+from ...module_utils.planning.nodes import FleetNode
+from .task_variables import TaskVariables, Variables
 from .variable_places import Place, VariablePlaces, texts_in
 
 NAME = "atlasdb_service_name"
 FLEET = "atlasdb_services"
 
 
-def named_nodes(nodes: list[dict], places: VariablePlaces, seen: TaskVariables, templar: Templar) -> list[dict]:
+def named_nodes(
+    nodes: list[FleetNode], places: VariablePlaces, seen: TaskVariables, templar: Templar
+) -> list[FleetNode]:
     """``nodes``, each with ``named``: every service that it is assigned to, with the first place that does so.
 
     ``in_group_of`` has those of them that one of its groups is called after. ``hides_group`` says whether a group has
@@ -36,7 +38,7 @@ def named_nodes(nodes: list[dict], places: VariablePlaces, seen: TaskVariables, 
     groups = {spelt: name for name in {node["service"] for node in nodes} for spelt in (name, _as_a_group(name))}
     members = grouped((node["service"], node["name"]) for node in nodes)
     own_groups = {service: _own_group(service, hosts, places) for service, hosts in members.items()}
-    found = []
+    found: list[FleetNode] = []
     for node in nodes:
         host = places.inventory.get_host(node["name"])
         names = _names(places.of(host), host, seen, templar) + _by_groups(host, groups)
@@ -44,7 +46,7 @@ def named_nodes(nodes: list[dict], places: VariablePlaces, seen: TaskVariables, 
         own = {group.name for group in host.get_groups()}
         in_group_of = [one for one in named if {one, _as_a_group(one)} & own]
         hides_group = host.name in places.inventory.groups
-        told = {"named": named, "in_group_of": in_group_of, "hides_group": hides_group}
+        told: FleetNode = {"named": named, "in_group_of": in_group_of, "hides_group": hides_group}
         found.append({**node, **told, "group": own_groups[node["service"]]})
     return found
 
@@ -60,7 +62,7 @@ def _own_group(service: str, hosts: list[str], places: VariablePlaces) -> str | 
 
 
 def _as_a_group(name: str) -> str:
-    return to_safe_group_name(name, force=True, silent=True)
+    return str(to_safe_group_name(name, force=True, silent=True))
 
 
 def _names(places: list[Place], host: Host, seen: TaskVariables, templar: Templar) -> list[tuple[str, str]]:
@@ -82,7 +84,7 @@ def _names(places: list[Place], host: Host, seen: TaskVariables, templar: Templa
     return [(name, where) for name, where in names if isinstance(name, str)]
 
 
-def _stands(place: Place, key: str, givers: list[Place], variables: Mapping) -> bool:
+def _stands(place: Place, key: str, givers: list[Place], variables: Variables) -> bool:
     """Whether ``place`` is among the ``givers`` of ``key``, and no related place overrides it.
 
     If none of them gives the value that counts, a role or a task has overridden them all.

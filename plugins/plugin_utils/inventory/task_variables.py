@@ -10,8 +10,8 @@ parameters set. Every option of another host is therefore read through ``as_seen
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
-from typing import Any
+from collections.abc import Iterator
+from typing import Any, Mapping, cast
 
 from ansible.playbook.task import Task
 from ansible.vars.hostvars import HostVars, HostVarsVars
@@ -19,8 +19,10 @@ from ansible.vars.hostvars import HostVars, HostVarsVars
 from .. import ansible_insides as insides
 from .internal_variables import COLLECTION, read_yaml
 
+Variables = Mapping[str, Any]
 
-def as_seen_here(hostvars: Mapping) -> Mapping:
+
+def as_seen_here(hostvars: Mapping[str, Variables]) -> Mapping[str, Variables]:
     """``hostvars``, with the variables of the running task. Any other mapping of hosts is returned as it is."""
     task = insides.running_task()
     return TaskVariables(hostvars, task) if task and isinstance(hostvars, HostVars) else hostvars
@@ -34,7 +36,7 @@ def parameters_of(task: Task) -> dict[str, Any]:
     return {name: value for name, value in given.items() if name not in _VARS}
 
 
-class TaskVariables(Mapping):
+class TaskVariables(Mapping[str, Variables]):
     """Each host's variables for ``task``, in Ansible's own precedence.
 
     The collection's defaults are left out: which of them a task sees depends on the roles that ran before it. The
@@ -52,25 +54,25 @@ class TaskVariables(Mapping):
             self._known[name] = insides.variables_of(self._task, name, like=next(iter(self._known.values()), None))
         return self._known[name]
 
-    def __getitem__(self, name: str) -> Mapping:
+    def __getitem__(self, name: str) -> Variables:
         if name not in self._hostvars:
-            return self._hostvars[name]
+            return cast(Variables, self._hostvars[name])  # Undefined, which says so when it is used.
         variables, plain = self.raw_get(name), self._hostvars.raw_get(name)
         unset = {key for key, value in _DEFAULTS.items() if key not in plain and variables.get(key) == value}
         own = {key: plain[key] for key in _VARS if key in plain}
         return _Without(HostVarsVars({**variables, **own}, self._task.get_loader(), name), unset)
 
     def __iter__(self) -> Iterator[str]:
-        return iter(self._hostvars)
+        yield from self._hostvars
 
     def __len__(self) -> int:
         return len(self._hostvars)
 
 
-class _Without(Mapping):
+class _Without(Variables):
     """``variables`` without the ``hidden`` ones, which the templates of the others can still use."""
 
-    def __init__(self, variables: Mapping, hidden: set[str]):
+    def __init__(self, variables: Variables, hidden: set[str]):
         self._variables = variables
         self._hidden = hidden
 

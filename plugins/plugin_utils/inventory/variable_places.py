@@ -52,7 +52,7 @@ class Place(NamedTuple):
         return other.of is None or other.of in self.within
 
 
-class _Lines(InventoryData):
+class _Lines(InventoryData):  # type: ignore[misc]  # Ansible has no types.
     """An inventory that keeps every value that a file gives a host, also where its line in another group differs."""
 
     def __init__(self) -> None:
@@ -62,7 +62,7 @@ class _Lines(InventoryData):
 
     def add_host(self, host: str, group: str | None = None, port: int | str | None = None) -> str:
         self._group = group
-        return super().add_host(host, group, port)
+        return str(super().add_host(host, group, port))
 
     def set_variable(self, entity: str, varname: str, value: Any) -> None:
         if entity not in self.groups:
@@ -80,7 +80,7 @@ class VariablePlaces:
             Place(OF_THE_PLAY, None, (), 3, play.get_vars()),
             Place(EXTRA, None, (), 4, manager.extra_vars),
         ]
-        self._lines: dict[str, list[tuple[str, Mapping]]] = {}
+        self._lines: dict[str, list[tuple[str, Mapping[str, Any]]]] = {}
         self._known: dict[Group | Host, list[Place]] = {}
         if self._may_say_twice():
             for path in filter(None, files_of(self.inventory)):
@@ -121,7 +121,7 @@ class VariablePlaces:
             self._known[entity] = found
         return self._known[entity]
 
-    def _layers(self, entity: Group | Host) -> Iterator[tuple[str, int, Mapping]]:
+    def _layers(self, entity: Group | Host) -> Iterator[tuple[str, int, Mapping[str, Any]]]:
         """Read the variables as ansible-inventory does, but keep each place separate."""
         where = f"group {entity.name}" if isinstance(entity, Group) else "its own variables"
         for line, variables in self._lines.get(entity.name, []) if isinstance(entity, Host) else []:

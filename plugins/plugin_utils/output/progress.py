@@ -11,6 +11,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
 from ...module_utils.operations.timelock_info import ARGUMENT_SPEC
+from ...module_utils.planning.service_plan import service_plans
 from ...module_utils.procedures.table import title
 
 WAITS = {
@@ -134,7 +135,7 @@ class Progress:
 
     def planned(self, services: dict) -> None:
         """Record each node's service, from the ``services`` that fleet_plan returns."""
-        self._services.update({node: name for name, plan in services.items() for node in plan["nodes"]})
+        self._services.update({node: name for name, plan in service_plans(services).items() for node in plan.nodes})
 
     def task(self, step: str | None, title: str, task: Task | None) -> list:
         """Record the start of a task or play, in ``step`` if any. Return the lines of the step that this ends."""

@@ -15,7 +15,8 @@ from markupsafe import Markup
 
 from ...module_utils.planning.course import REVERSE
 from ...module_utils.planning.outputs import verdict
-from ...module_utils.planning.outputs.expected import format_duration, seconds_of
+from ...module_utils.planning.outputs.downtime import format_duration
+from ...module_utils.planning.outputs.expected import seconds_of
 from ...module_utils.planning.outputs.table import alike
 from ...module_utils.planning.service_plan import ServicePlan
 from ...module_utils.procedures import table as steps

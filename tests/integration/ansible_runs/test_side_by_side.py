@@ -13,7 +13,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.expected import format_duration
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.downtime import format_duration
 
 from support.fleets.fleet import Fleet, Run, fleet, lab, wait_for
 

@@ -297,7 +297,7 @@ GUARDS = {
         f"{PLAN}/test_fleet_plan.py",
     ),
     "a_service_that_has_changed_since_the_plan_is_refused": Guard(
-        "planning/checks/kept_plan.py", "before.get(key) != now[key]", f"{PLAN}/checks/test_kept_plan.py",
+        "planning/checks/kept_plan.py", "was != is_now", f"{PLAN}/checks/test_kept_plan.py",
     ),
     "no_way_begins_while_another_is_unfinished": Guard(
         "planning/checks/store_checks.py", "check_no_other_procedure(service) or ",
@@ -339,7 +339,7 @@ GUARDS = {
     ),
     "only_a_namespace_that_a_node_has_is_left_again": Guard("planning/facts.py", " and bool(self.renamed)", NEXT, ""),
     "a_rename_back_is_not_undone_before_it_has_ended": Guard(
-        "planning/facts.py", ' and not self.record.get("renames_back")', NEXT, "",
+        "planning/facts.py", ' and not document.get("renames_back")', NEXT, "",
     ),
     "a_rename_back_goes_above_the_new_namespace": Guard(
         "planning/procedures/rename.py", "if service.is_to_be_renamed_back else", NEXT, "if False else",
@@ -562,7 +562,7 @@ GUARDS = {
         "procedures/standing.py", " or went_wrong(staged[node])", f"{UNITS}/procedures/test_standing.py", "",
     ),
     "a_way_out_holds_only_for_what_it_was_chosen_for": Guard(
-        "planning/fleet.py", 'plan["choice"] != settings["choices"].get(service.name)', f"{PLAN}/test_ways_out.py",
+        "planning/fleet.py", 'plan.choice != settings["choices"].get(service.name)', f"{PLAN}/test_ways_out.py",
     ),
     "no_abort_puts_back_beside_a_node_that_may_be_on_timelock": Guard(
         "planning/procedures/put_back.py", "service.record.client_may_migrate or is_switched",

@@ -10,10 +10,9 @@ for a store without support), CassandraTimestampBackupRunner.java.
 
 from __future__ import annotations
 
-from typing import Mapping
-
 from ...bound import ACTIVE
 from ...client_config.versions import parse_version
+from ...look import Config
 from ...refusal import Refusal
 from ..course import Course
 from ..facts import Service
@@ -39,7 +38,7 @@ def suitable(service: Service, course: Course) -> list:
     return [found] if found else []
 
 
-def unsuitable(migration: str, config: Mapping) -> Refusal | None:
+def unsuitable(migration: str, config: Config) -> Refusal | None:
     """Why a service with ``config`` (of a look at a node) cannot be left to migrate itself, or None."""
     if migration not in (MANUAL, AUTOMATED):
         return Refusal("migration-unsuitable", f"timelock_migration is {migration!r}, neither manual nor automated.")

@@ -6,12 +6,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping, Sequence
+
 from ...bound import ACTIVE, INVALIDATED
 from ...client_config.reading import LEADER
 from ...refusal import Refusal
 from ...timelock.servers import in_common, in_order
 from ..course import MIGRATE, REVERSE, Course
-from ..facts import Service
+from ..facts import Findings, Service
 from ..grouping import grouped
 from ..nodes import HELD, TIMELOCK, Node
 from ..on_record import OnRecord
@@ -26,13 +28,13 @@ GIVE_IT_THEIRS = (
 )
 
 
-def check_nodes_agree(service: Service, _course: Course) -> list:
+def check_nodes_agree(service: Service, _course: Course) -> list[Refusal]:
     """Refusals if the nodes' configurations do not describe the same service."""
     # other_timelock judges the lists of an unfinished run.
     return differences(service.read, ("timelock_servers",) if service.record.unfinished else ())
 
 
-def differences(nodes: list, but: tuple = ()) -> list:
+def differences(nodes: Sequence[Node], but: tuple[str, ...] = ()) -> list[Refusal]:
     """Refusals for the keys in which ``nodes`` differ, except the keys in ``but``."""
     shared = {node.name: node.config["shared"] for node in nodes}
     switched = [node.name for node in nodes if node.own_mode == TIMELOCK]
@@ -44,7 +46,7 @@ def differences(nodes: list, but: tuple = ()) -> list:
     return [refusal for refusal in refusals if refusal]
 
 
-def _difference(shared: dict, names: list, key: str) -> Refusal | None:
+def _difference(shared: Mapping[str, Mapping[str, object]], names: list[str], key: str) -> Refusal | None:
     values = {name: shared[name][key] for name in names}
     if all(value == values[names[0]] for value in values.values()):
         return None
@@ -59,7 +61,7 @@ _OF_ONE_SERVICE = (
 )
 
 
-def note_harmless_keys(service: Service, _course: Course) -> list:
+def note_harmless_keys(service: Service, _course: Course) -> list[str]:
     """Notes on keys that pass only because atlasdb_config_harmless_keys names them, or that cannot matter."""
     remarks = dict.fromkeys(remark.rstrip(".") for node in service.read for remark in node.config.get("remarks", []))
     found = grouped((key, node.name) for node in service.read for key in node.config.get("harmless_keys", []))
@@ -70,7 +72,7 @@ def note_harmless_keys(service: Service, _course: Course) -> list:
     ] + list(remarks)
 
 
-def check_leaders_are_nodes(service: Service, course: Course) -> list:
+def check_leaders_are_nodes(service: Service, course: Course) -> Findings:
     """A refusal if a leader block names more nodes than the inventory: the block of now, or that of the rollback.
 
     If the list of leaders is a placeholder, only its quorum can be compared. The operator can accept with a reason.
@@ -100,13 +102,13 @@ def _leaders(node: Node, course: Course) -> int | None:
     return node.config.get("leaders_back") if course.todo == REVERSE else None
 
 
-def check_same_timelock(service: Service, _course: Course) -> list:
+def check_same_timelock(service: Service, _course: Course) -> Findings:
     """Refusals for nodes whose TimeLock servers differ from the inventory's.
 
     An unfinished run goes on with another list of the same cluster, since no other playbook takes the service until it
     has ended.
     """
-    found: list = []
+    found: Findings = []
     lost, rewritten = service.request.timelock_is_lost, [node.name for node in corrected_nodes(service)]
     for node, used, named in lists_of_servers(service):
         one_cluster = in_common(used, named)
@@ -139,12 +141,12 @@ def is_on_another_timelock(service: Service) -> bool:
     return bool(strange) or elsewhere
 
 
-def lists_of_servers(service: Service) -> list:
+def lists_of_servers(service: Service) -> list[tuple[Node, list[str], list[str]]]:
     """(node, servers used, servers wanted) for each node on TimeLock. A held node is judged by its kept file."""
     return [
         (
             node,
-            (node.config["timelock"] or {}).get("servers", []),
+            timelock["servers"] if (timelock := node.config["timelock"]) else [],
             node.facts.get("servers") or list(service.request.servers),
         )
         for node in service.read
@@ -152,7 +154,7 @@ def lists_of_servers(service: Service) -> list:
     ]
 
 
-def check_namespace_on_record(service: Service, _course: Course) -> list:
+def check_namespace_on_record(service: Service, _course: Course) -> list[Refusal]:
     """Refusals for nodes whose namespace differs from the recorded one, unless a run is unfinished."""
     if service.record.unfinished:
         return []
@@ -169,7 +171,7 @@ def is_of_later_run(node: Node, record: OnRecord) -> bool:
     return _is_ahead(node, record) and bool(node.probe.get("as_switched"))
 
 
-def _judged_by(record: OnRecord, nodes: list) -> list:
+def _judged_by(record: OnRecord, nodes: Sequence[Node]) -> list[Node]:
     """The nodes whose namespace the ``record`` can judge.
 
     A record restored from an older copy of the store does not know the files that a later run has switched in.
@@ -177,9 +179,9 @@ def _judged_by(record: OnRecord, nodes: list) -> list:
     return [node for node in nodes if not is_of_later_run(node, record)]
 
 
-def _on_left_namespace(nodes: list, record: OnRecord) -> list:
+def _on_left_namespace(nodes: Sequence[Node], record: OnRecord) -> list[Refusal]:
     """Refusals for nodes that are back on the namespace from before a rename."""
-    left, now = record.get("renamed_from"), record.get("namespace")
+    left, now = record.document.get("renamed_from"), record.document.get("namespace")
     back = [node for node in _judged_by(record, nodes) if left and node.namespace == left != now]
     down = [node.name for node in back if node.mode == HELD and not node.running]
     names = [node.name for node in back if node.name not in down]
@@ -200,12 +202,12 @@ def _on_left_namespace(nodes: list, record: OnRecord) -> list:
     return refusals
 
 
-def _on_other_namespace(nodes: list, record: OnRecord) -> list:
+def _on_other_namespace(nodes: Sequence[Node], record: OnRecord) -> list[Refusal]:
     """Refusals for nodes on TimeLock with a namespace that the ``record`` knows nothing of.
 
     That namespace's counter is unrelated to the timestamps that the service got before.
     """
-    now, own = record.get("namespace"), (record.get("namespace"), record.get("renamed_from"))
+    now, own = record.document.get("namespace"), (record.document.get("namespace"), record.document.get("renamed_from"))
     others = [node for node in _judged_by(record, nodes) if node.mode == TIMELOCK and node.namespace not in own]
     if not now or not others:
         return []
@@ -218,7 +220,7 @@ def _on_other_namespace(nodes: list, record: OnRecord) -> list:
     return [Refusal("config-other-timelock", f"{found}, but the service's record has the namespace {now}.", do)]
 
 
-def _unless_forgotten(do: str, nodes: list, record: OnRecord) -> str:
+def _unless_forgotten(do: str, nodes: Sequence[Node], record: OnRecord) -> str:
     """``do``, unless the record has forgotten a run that may have renamed the service."""
     return _LEARN_WHICH if any(_is_ahead(node, record) for node in nodes) else do
 

@@ -13,16 +13,17 @@ from ...bound import INVALIDATED
 from ...client_config.versions import parse_version
 from ...refusal import Refusal
 from ..grouping import grouped
-from ..nodes import config_of
+from ..nodes import FleetNode, config_of
+from ..service_plan import Dependence
+from ..store_look import Stores
 
 NO_ENDPOINTS_SINCE = (0, 903, 0)
 """From this version on, a service issues no timestamps to other services (release notes 0.903.0)."""
 
 
-def depends(services: dict, servers: list, resolve: Callable) -> list:
-    """The timestamp dependencies: each has a ``dependent``, the ``server`` in its configuration, and a ``provider``.
+def depends(services: dict[str, list[FleetNode]], servers: list, resolve: Callable) -> list[Dependence]:
+    """The timestamp dependencies. ``services`` has the nodes by service.
 
-    ``provider`` is None if the server belongs to no service of the inventory. ``services`` has the nodes by service.
     ``servers`` are TimeLock's URLs from the inventory: they never count as nodes, even behind a proxy on loopback.
     ``resolve`` gives the addresses of a host.
     """
@@ -42,7 +43,7 @@ def depends(services: dict, servers: list, resolve: Callable) -> list:
     return found
 
 
-def dependents(edges: list, bounds: dict, stores: dict, forward: bool) -> dict:
+def dependents(edges: list[Dependence], bounds: dict, stores: Stores, forward: bool) -> dict:
     """Refusals, by service, if a dependent would be or was left behind, or if one service would be split.
 
     ``bounds`` has the identifier of each service's bound, or None. ``stores`` has what could be read of each store.
@@ -90,7 +91,7 @@ def unseen(left_out: list, version: str) -> str | None:
     )
 
 
-def words(edges: list) -> list:
+def words(edges: list[Dependence]) -> list:
     """The graph, a line for each dependent and provider."""
     lines = grouped(((edge["dependent"], edge["provider"]), edge["server"]) for edge in edges)
     return [
@@ -120,12 +121,12 @@ def _order_behind(provider: str, name: str, number: int | None) -> str:
     )
 
 
-def _servers(node: dict) -> set:
+def _servers(node: FleetNode) -> set:
     """Host and port of each server from which ``node`` takes timestamps, as its configuration names them."""
     return _endpoints((config_of(node).get("shared") or {}).get("remote_timestamp_servers") or [])
 
 
-def _named_as_timelock(node: dict) -> set:
+def _named_as_timelock(node: FleetNode) -> set:
     """Host and port of each server that ``node`` has configured as TimeLock. They may be another service's nodes."""
     return _endpoints((config_of(node).get("timelock") or {}).get("servers") or [])
 
@@ -142,7 +143,7 @@ def _endpoints(urls: list) -> set:
     return found
 
 
-def _serves(node: dict, host: str, port: int, resolve: Callable) -> bool:
+def _serves(node: FleetNode, host: str, port: int, resolve: Callable) -> bool:
     """Whether ``node`` is at ``host`` and ``port``. A loopback address may lead to any node through a local proxy."""
     if port not in ((node["look"] or {}).get("ports") or []):
         return False

@@ -2,25 +2,22 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks of a service's fence, which shuts out the old login and replaces it with a new one.
-
-A look at the fence (operations.fleet_plan.fence_look) has ``new`` (the login in the inventory, or None), ``old``,
-``state`` (the old login's LoginState; None if it does not exist), ``untried`` (why its lockout could not be verified)
-and ``trial`` (what the new login sees: ``identity`` and ``missing``, or ``refusal``). The look has a ``refusal`` if the
-store supports no fence, or does not show the old login.
-"""
+"""Checks of a service's fence, which shuts out the old login and replaces it with a new one."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Mapping
 
-from ...identity import same_kvs
+from ...identity import Identity, same_kvs
 from ...refusal import Refusal
 from ...stores.clients.messages import named_like_nodes
+from ...stores.record import Fence, FlatRecord
 from ...stores.session_names import describe_sessions
 from ..course import Course
 from ..facts import Service
-from ..nodes import TIMELOCK
+from ..nodes import TIMELOCK, Node
+from ..store_look import FenceLook, StoreLook, Stores
 
 _KNOWN = (
     "See that every node of the database cluster is up, and that the login works now, before the run disables it."
@@ -38,7 +35,7 @@ _REPLICATE_APART = "Give each standby, subscriber and backup a login of its own.
 _OWN_LOGINS = f"Take user= out of the connection pooler's entry for the database. If you cannot, {_NO_FENCE}."
 
 
-def old_login(nodes: list, record: Mapping) -> str | None:
+def old_login(nodes: list[Node], record: FlatRecord) -> str | None:
     """The login to shut out: the one that an unfinished run has on record, else that of the ``nodes``.
 
     If all nodes are on TimeLock, it is the old login that the handover recorded.
@@ -56,18 +53,18 @@ def shuts_out_the_old_login(service: Service, course: Course) -> list:
     if service.state is None or not service.whole or look is None:
         return []
     if not course.changes_store:
-        return _weakened(look, record.get("fence"))
+        return _weakened(look, record.document.get("fence"))
     return against_shutting_out(service, look) + _announced(service, look)
 
 
-def against_shutting_out(service: Service, look: Mapping) -> list:
+def against_shutting_out(service: Service, look: FenceLook) -> list:
     """Refusals to shut out the service's old login, from a ``look`` at the fence."""
     record = service.record
-    before = record.get("fence") or {}
-    fenced = before.get("old") == look["old"]
+    before = record.document.get("fence")
+    fenced = (before["old"] if before else None) == look["old"]
     if look["new"] is None:
         # If the store does not show the old login, the record says whether anything was taken from it.
-        whole = look["state"]["enabled"] if look["state"] else look["old"] not in (record.get("taken") or {})
+        whole = look["state"]["enabled"] if look["state"] else look["old"] not in (record.document.get("taken") or {})
         if not fenced or whole:
             return []
         found = (
@@ -77,7 +74,7 @@ def against_shutting_out(service: Service, look: Mapping) -> list:
         return [Refusal("fence-changed", f"{found} {before['new']}.")]
     if look.get("refusal"):
         return [look["refusal"]]
-    unclear = _changed(service, look, before if record.unfinished else {}) or _unknown(service, look)
+    unclear = _changed(service, look, before if record.unfinished else None) or _unknown(service, look)
     if unclear:
         return [unclear]
     return _of_old(look, fenced) + (_of_new(look, service.store) or _from_the_nodes(service, look["new"]))
@@ -85,7 +82,7 @@ def against_shutting_out(service: Service, look: Mapping) -> list:
 
 def lets_the_old_login_in(service: Service, course: Course) -> list:
     """Refusals to let the old login in again, for a service that is to go back."""
-    look, fence = service.store.get("fence"), service.record.get("fence")
+    look, fence = service.store.get("fence"), service.record.document.get("fence")
     if service.state is None or not service.whole or look is None or not fence or not course.changes_store:
         return []
     if look["new"] != fence["new"]:
@@ -98,7 +95,7 @@ def lets_the_old_login_in(service: Service, course: Course) -> list:
     return _rights(look)
 
 
-def _changed(service: Service, look: Mapping, before: Mapping) -> Refusal | None:
+def _changed(service: Service, look: FenceLook, before: Fence | None) -> Refusal | None:
     """The nodes of one service never have more than two logins: one that is shut out, and one that is not."""
     if before and (before["old"], before["new"]) != (look["old"], look["new"]):
         found = f"An unfinished run of the service {service.name} replaces the login {before['old']} by {before['new']}"
@@ -110,7 +107,7 @@ def _changed(service: Service, look: Mapping, before: Mapping) -> Refusal | None
     return None
 
 
-def _unknown(service: Service, look: Mapping) -> Refusal | None:
+def _unknown(service: Service, look: FenceLook) -> Refusal | None:
     named = {node.name: node.config.get("login") for node in service.nodes if node.mode != TIMELOCK}
     if None in named.values():
         found = "The login in the configuration is encrypted or missing, so the run cannot tell whom to shut out."
@@ -136,7 +133,7 @@ def _no_such_login(login: str) -> Refusal:
     )
 
 
-def _of_old(look: Mapping, fenced: bool) -> list:
+def _of_old(look: FenceLook, fenced: bool) -> list:
     old, state = look["old"], look["state"]
     if state["own"]:
         return [Refusal("fence-denied", f"The collection itself uses the login {old}, which is to be shut out.")]
@@ -166,7 +163,7 @@ def _of_old(look: Mapping, fenced: bool) -> list:
     return found
 
 
-def _rights(look: Mapping) -> list:
+def _rights(look: FenceLook) -> list:
     missing = look["state"]["missing_rights"]
     said = f"The collection's login may not shut out the login {look['old']} and its sessions, or let it in again."
     return (
@@ -174,7 +171,7 @@ def _rights(look: Mapping) -> list:
     )
 
 
-def _of_new(look: Mapping, store: Mapping) -> list:
+def _of_new(look: FenceLook, store: StoreLook) -> list:
     new, trial = look["new"], look["trial"]
     if "refusal" in trial:
         return [Refusal("fence-login", f"The new login {new} cannot be used: {trial['refusal']}")]
@@ -192,7 +189,9 @@ def _from_the_nodes(service: Service, new: str) -> list:
     """A refusal unless the ``new`` login arrives in the service's database as itself, from each node that tried it."""
     place = {key: service.store["identity"].get(key) for key in ("system_identifier", "database_oid")}
     for node in service.nodes:
-        tried = node.facts.get("login_tried") or {"denied": [], "sessions": []}
+        tried = node.facts.get("login_tried")
+        if not tried:
+            continue
         if tried["denied"]:
             found = f"The new login {new} cannot log in from {node.name}. {'; '.join(tried['denied'])}."
             return [Refusal("fence-login", found, _LET_IT_IN)]
@@ -223,7 +222,7 @@ def _untried(service: Service, new: str) -> list:
     ]
 
 
-def shared(services: Mapping, stores: Mapping) -> dict:
+def shared(services: Mapping[str, Sequence[Node]], stores: Stores) -> dict:
     """A refusal for each service whose old login is also used by another service on the same server."""
     users: dict = {}
     for name, nodes in services.items():
@@ -242,12 +241,12 @@ def shared(services: Mapping, stores: Mapping) -> dict:
     return refusals
 
 
-def _server_of(identity: Mapping):
+def _server_of(identity: Identity):
     """The scope of a login: a PostgreSQL server or a Cassandra cluster."""
     return identity.get("system_identifier") or identity.get("started") or tuple(identity.get("host_ids") or ())
 
 
-def _announced(service: Service, look: Mapping) -> list:
+def _announced(service: Service, look: FenceLook) -> list:
     """Notes on what the fence will do, and on the sessions outside the known nodes that it will cut off."""
     if look["new"] is None or look.get("refusal"):
         return []
@@ -266,7 +265,7 @@ def _announced(service: Service, look: Mapping) -> list:
     )
 
 
-def _weakened(look: Mapping, fence: Mapping | None) -> list:
+def _weakened(look: FenceLook, fence: Fence | None) -> list:
     """A note if the fence has weakened since the handover, or cannot be checked."""
     if fence and look.get("refusal"):
         return [f"whether its old login {fence['old']} is still shut out is not seen: {look['refusal'].found}"]

@@ -7,10 +7,9 @@
 from __future__ import annotations
 
 from ...addresses import split
-from ...refusal import Refusal
 from ...timelock.servers import places
 from ..course import MIGRATE, Course
-from ..facts import Service
+from ..facts import Findings, Service
 from ..nodes import HELD, TIMELOCK, Node
 
 
@@ -30,7 +29,7 @@ def _is_connected(service: Service, node: Node) -> bool:
 
 def has_ended(service: Service) -> bool:
     """Whether a run has finished a migration from this bound. Later runs may have renamed the service since."""
-    return _is_above_bound(service, (service.record.get("numbers") or {}).get("fresh", 0))
+    return _is_above_bound(service, service.record.numbers.get("fresh", 0))
 
 
 def _is_above_bound(service: Service, number: int | str) -> bool:
@@ -44,13 +43,13 @@ def stranded_nodes(service: Service) -> list[Node]:
     if not unfinished or has_ended(service) or not (service.invalidated or service.record.client_may_migrate):
         return []
     served = has_served(service)
-    switched = [node for node in service.read if node.facts.get("anew")]
+    switched = [node for node in service.read if node.anew]
     return [node for node in switched if node.mode == HELD or not (served and node.serves)]
 
 
 def corrected_nodes(service: Service) -> list[Node]:
     """The stranded nodes for which the inventory now gives other files."""
-    return [node for node in stranded_nodes(service) if node.facts["anew"]["changed"]]
+    return [node for node in stranded_nodes(service) if node.anew["changed"]]
 
 
 def nodes_to_restart(service: Service) -> list[str]:
@@ -59,13 +58,9 @@ def nodes_to_restart(service: Service) -> list[str]:
     return [node.name for node in (*corrected_nodes(service), *hanging)]
 
 
-def check_new_files(service: Service, _course: Course) -> list[Refusal | str]:
+def check_new_files(service: Service, _course: Course) -> Findings:
     """Why a stranded node cannot get its files anew, and a note on those that get other ones."""
-    found: list[Refusal | str] = [
-        Refusal(one["code"], f"{node.name}: {one['found']}", one.get("do"))
-        for node in stranded_nodes(service)
-        for one in node.facts["anew"]["problems"]
-    ]
+    found: Findings = [node.refusal(one) for node in stranded_nodes(service) for one in node.anew["problems"]]
     if names := ", ".join(node.name for node in corrected_nodes(service)):
         found.append(f"{names}: switched to TimeLock and not serving. The run writes what the inventory says now")
     return found

@@ -9,6 +9,7 @@ from __future__ import annotations
 import posixpath
 import re
 from collections import defaultdict
+from typing import Dict, List
 
 from ...addresses import unusable_host_names
 from ...client_config.reading import LEADER
@@ -18,16 +19,19 @@ from ...refusal import Refusal
 from ...timelock.servers import in_order
 from ..course import RENAME, REVERSE
 from ..grouping import grouped
-from ..nodes import TIMELOCK, config_of
+from ..nodes import TIMELOCK, FleetNode, config_of
+from ..store_look import Stores
 from .version_checks import check_server_is_safe
 
+Members = Dict[str, List[FleetNode]]
 
-def services_of(nodes: list) -> dict:
+
+def services_of(nodes: list[FleetNode]) -> Members:
     """The nodes by service, services and nodes in the inventory's order."""
     return grouped((node["service"], node) for node in nodes if node["service"])
 
 
-def whole_fleet(nodes: list, servers: list, server_version: str | None = None) -> list:
+def whole_fleet(nodes: list[FleetNode], servers: list, server_version: str | None = None) -> list:
     """Refusals that belong to no single service; ``server_version`` is TimeLock's, where it is declared."""
     refusals = []
     if server_version:
@@ -54,7 +58,7 @@ def whole_fleet(nodes: list, servers: list, server_version: str | None = None) -
     return refusals + _unusable_names(nodes)
 
 
-def _unusable_names(nodes: list) -> list:
+def _unusable_names(nodes: list[FleetNode]) -> list:
     """Refusals for host names that a play cannot use, and for service names that records and messages cannot hold."""
     hosts = unusable_host_names([node["name"] for node in nodes])
     services = sorted({node["service"] for node in nodes if not node["service"].isprintable()})
@@ -65,7 +69,7 @@ def _unusable_names(nodes: list) -> list:
     ]
 
 
-def disputed_nodes(nodes: list, stores: dict, direction: str) -> dict:
+def disputed_nodes(nodes: list[FleetNode], stores: Stores, direction: str) -> dict:
     """A refusal or a note for each service with a node that the inventory also assigns to another service.
 
     A node's ``named`` maps each service that it is assigned to, to the place of that assignment. Only a service that
@@ -93,12 +97,12 @@ def disputed_nodes(nodes: list, stores: dict, direction: str) -> dict:
     return {**notes, **refusals}
 
 
-def _on_record(stores: dict, service: str) -> list:
+def _on_record(stores: Stores, service: str) -> list:
     """The nodes with which a run has moved ``service``, or has begun to."""
     return ((stores.get(service) or {}).get("record") or {}).get("nodes") or []
 
 
-def _may_lack(service: str, hosts: list, services: dict, on_record: list, direction: str) -> bool:
+def _may_lack(service: str, hosts: list[FleetNode], services: Members, on_record: list, direction: str) -> bool:
     """Whether ``service`` may have nodes among ``hosts``, which Ansible gives to another service.
 
     Several nodes with embedded timestamps have a leader block, which tells how many they are.
@@ -119,7 +123,7 @@ _ONE_NAME = (
 )
 
 
-def split_services(services: dict, playing: list) -> dict:
+def split_services(services: Members, playing: list) -> dict:
     """A refusal for each service that has only some of its nodes in the play."""
     refusals = {}
     for name, nodes in services.items():
@@ -133,7 +137,7 @@ def split_services(services: dict, playing: list) -> dict:
     return refusals
 
 
-def shared_nodes(services: dict) -> dict:
+def shared_nodes(services: Members) -> dict:
     """A refusal for each service whose node shares a file, unit or command with another node on its host.
 
     Stopping one would stop the other. A machine with two names is detected because both lead to the same file.
@@ -167,7 +171,7 @@ def shared_nodes(services: dict) -> dict:
     return refusals
 
 
-def _means(node: dict) -> dict:
+def _means(node: FleetNode) -> dict:
     """The files, unit and command that a run uses to hold and stop the node.
 
     The manager ``command`` uses no unit. The stop command ``true`` does nothing, and leaves the stop to a signal.
@@ -184,14 +188,14 @@ def _means(node: dict) -> dict:
     return {"configuration file": path, **{what: value for what, value in means.items() if value}}
 
 
-def _machine(node: dict) -> tuple:
+def _machine(node: FleetNode) -> tuple:
     """A machine is identified by address and SSH port, since several machines may share an address."""
     if node.get("workload"):
         return node["workload"], ""
     return ("127.0.0.1", "") if node.get("is_local") else (node["host"], node["port"])
 
 
-def shared_runtimes(services: dict, stores: dict) -> dict:
+def shared_runtimes(services: Members, stores: Stores) -> dict:
     """A refusal for each service whose move would change a runtime file shared with a service that stays.
 
     The other service's node would read its timestamp source from that file at its next start.
@@ -215,7 +219,7 @@ def shared_runtimes(services: dict, stores: dict) -> dict:
     return refusals
 
 
-def _would_follow(other: dict, node: dict, begun: bool) -> bool:
+def _would_follow(other: FleetNode, node: FleetNode, begun: bool) -> bool:
     """Whether ``other`` reads the same runtime block as ``node``, and both or neither are on TimeLock.
 
     An uninspected node is assumed to, unless the inventory gives it its own block, or the move of ``node`` has
@@ -234,7 +238,7 @@ _OWN_RUNTIME = (
 )
 
 
-def disagreeing_variables(nodes: list) -> list:
+def disagreeing_variables(nodes: list[FleetNode]) -> list:
     """Refusals for the variables of a service in which its nodes differ."""
     refusals = []
     for variable in sorted(nodes[0]["variables"]):
@@ -245,7 +249,7 @@ def disagreeing_variables(nodes: list) -> list:
     return refusals
 
 
-def reasons_of(node: dict) -> tuple:
+def reasons_of(node: FleetNode) -> tuple:
     """The reason (or None) in each option for the service of ``node``, and refusals for values that are no reason."""
     reasons, refusals = {}, []
     for name in REASONS:
@@ -258,7 +262,7 @@ def reasons_of(node: dict) -> tuple:
     return reasons, refusals
 
 
-def disagreeing_servers(name: str, nodes: list, servers: list) -> list:
+def disagreeing_servers(name: str, nodes: list[FleetNode], servers: list) -> list:
     """Refusals if the nodes of service ``name`` would get TimeLock servers that differ among them or from ``servers``.
 
     This run fast-forwards ``servers`` to the number that no node may go below.

@@ -10,6 +10,8 @@ from ...bound import MAX_LONG, parse_number
 from ...identity import later_identity
 from ...refusal import Refusal
 from ..course import MIGRATE, MOVES, NEW, NOTHING, REFUSED, REHEARSE
+from ..plan_file import KeptPlan, kept_service
+from ..service_plan import ServicePlan
 
 _NAMES = {
     "nodes": "its nodes",
@@ -26,94 +28,95 @@ _OF_A_RUN = ("nodes", "namespace", "version", "migration")
 _NEEDED = {*_NAMES, "diffs", "todo", "identity", "bound"}
 
 
-def hold_to(kept: dict, name: str, plan: dict) -> dict:
+def hold_to(kept: KeptPlan, name: str, plan: ServicePlan) -> ServicePlan:
     """The current ``plan`` of the service ``name``, refused if it differs from the ``kept`` fleet plan.
 
     The bound may have grown, since the service is running. Changes by an unfinished run of that plan are allowed too,
     and a service that the run has finished is left alone. Refusals: ``plan-stale`` and ``inventory-service-split``.
     """
-    services = kept.get("services")
-    before = services.get(name) if isinstance(services, dict) else None
-    if not isinstance(before, dict) or not set(before) >= _NEEDED:
+    found = kept_service(kept, name)
+    if not set(found) >= _NEEDED:
         return _refused(plan, f"The plan that is being applied has no service {name}.")
+    before = ServicePlan.of(found)
     held = _held(before, name, _without_passers_by(before, plan))
-    return {**held, "refusals": [*held["refusals"], *_sliced(before, name, plan)]} if held["todo"] == REFUSED else held
+    return held._replace(refusals=[*held.refusals, *_sliced(before, name, plan)]) if held.todo == REFUSED else held
 
 
-def _without_passers_by(before: dict, plan: dict) -> dict:
+def _without_passers_by(before: ServicePlan, plan: ServicePlan) -> ServicePlan:
     """A pooler's host is looked at only once before the stop. A client there is in the way if both plans saw it."""
-    if "in_the_way" not in before:
+    if not before.in_the_way:
         return plan
-    earlier = {one["address"] for one in before["in_the_way"]["sessions"]}
-    sessions = [one for one in plan["in_the_way"]["sessions"] if "at" not in one or one["address"] in earlier]
-    return {**plan, "in_the_way": {**plan["in_the_way"], "sessions": sessions}}
+    earlier = {one["address"] for one in before.in_the_way["sessions"]}
+    sessions = [one for one in plan.in_the_way["sessions"] if "at" not in one or one["address"] in earlier]
+    return plan._replace(in_the_way={**plan.in_the_way, "sessions": sessions})
 
 
-def _sliced(before: dict, name: str, plan: dict) -> list:
+def _sliced(before: ServicePlan, name: str, plan: ServicePlan) -> list:
     """A job slice is told nothing of the hosts that it lacks, so only the plan can name them."""
-    nodes = before["nodes"] if isinstance(before["nodes"], list) else []
-    missing = [str(node) for node in nodes if node not in plan["nodes"]]
-    if not missing or len(nodes) - len(missing) < len(plan["nodes"]):
+    nodes = before.nodes if isinstance(before.nodes, list) else []
+    missing = [str(node) for node in nodes if node not in plan.nodes]
+    if not missing or len(nodes) - len(missing) < len(plan.nodes):
         return []
     found = f"The inventory lacks {', '.join(missing)}, which the plan has for {name}. That happens in a job slice."
     do = "Give the run the whole inventory: in an automation controller, set Job Slicing to 1."
     return [Refusal("inventory-service-split", found, do).result()]
 
 
-def _held(before: dict, name: str, plan: dict) -> dict:
-    if REFUSED in (before["todo"], plan["todo"]):
-        return plan if plan["refusals"] else _refused(plan, f"{name} was refused in the plan that is being applied.")
-    if plan["todo"] in (NOTHING, NEW):
+def _held(before: ServicePlan, name: str, plan: ServicePlan) -> ServicePlan:
+    if REFUSED in (before.todo, plan.todo):
+        return plan if plan.refusals else _refused(plan, f"{name} was refused in the plan that is being applied.")
+    if plan.todo in (NOTHING, NEW):
         return plan
     difference = _difference(before, plan)
     return _refused(plan, f"{name} is not as in the plan that is being applied: {difference}.") if difference else plan
 
 
-def _difference(before: dict, now: dict) -> str | None:
+def _difference(before: ServicePlan, now: ServicePlan) -> str | None:
     """The first difference between the two plans as text, or None."""
-    if before["todo"] not in MOVES or _way(before) != _way(now):
-        return f"it was to do {before['todo']}, and is to {now['todo']}"
+    if before.todo not in MOVES or _way(before) != _way(now):
+        return f"it was to do {before.todo}, and is to {now.todo}"
     for key, name in _NAMES.items():
-        if (now["resuming"] and key not in _OF_A_RUN) or (key == "digests" and _differs_by_others(before, now)):
+        if (now.resuming and key not in _OF_A_RUN) or (key == "digests" and _differs_by_others(before, now)):
             continue
-        if before.get(key) != now[key]:
-            values = "" if key == "digests" else f": {_words(before.get(key))}, and now {_words(now[key])}"
+        was, is_now = getattr(before, key), getattr(now, key)
+        if was != is_now:
+            values = "" if key == "digests" else f": {_words(was)}, and now {_words(is_now)}"
             return f"{name} changed{values}"
     rewritten = _rewritten(before, now)
     if rewritten:
         return f"what would be written into the configuration files of {', '.join(rewritten)} changed"
-    if before.get("fence") != now["fence"]:
+    if before.fence != now.fence:
         return "which login is shut out, or stands in its place, changed"
     try:
-        later_identity(before["identity"], now["identity"])
+        later_identity(before.identity, now.identity)
     except Refusal as refusal:
         return refusal.found.rstrip(".")
-    if now["bound"] is not None and before["bound"] is not None and now["bound"] < _number(before["bound"]):
-        return f"its bound is {now['bound']}, below {before['bound']}"
+    if now.bound is not None and before.bound is not None and now.bound < _number(before.bound):
+        return f"its bound is {now.bound}, below {before.bound}"
     return None
 
 
-def _differs_by_others(before: dict, now: dict) -> bool:
+def _differs_by_others(before: ServicePlan, now: ServicePlan) -> bool:
     """Whether only a template's comments have changed, or other services' blocks in a shared runtime file."""
-    own = now["own_digests"]
-    may_differ = before.get("shares_with") or now.get("from_template")
-    return bool(may_differ) and all(own.values()) and before.get("own_digests") == own
+    own = now.own_digests
+    may_differ = before.shares_with or now.from_template
+    return bool(may_differ) and all(own.values()) and before.own_digests == own
 
 
-def _way(plan: dict) -> str:
+def _way(plan: ServicePlan) -> str:
     """The plan of a migration also serves for its rehearsal."""
-    return MIGRATE if plan["todo"] == REHEARSE else plan["todo"]
+    return MIGRATE if plan.todo == REHEARSE else plan.todo
 
 
-def _rewritten(before: dict, now: dict) -> list:
+def _rewritten(before: ServicePlan, now: ServicePlan) -> list:
     """The nodes whose files are unchanged, but whose diff differs from the reviewed one.
 
     A file that a run has already switched in gets no new content.
     """
-    digests = before["digests"] if isinstance(before["digests"], dict) else {}
-    diffs = before["diffs"] if isinstance(before["diffs"], dict) else {}
-    same = [node for node, digest in now["digests"].items() if digest == digests.get(node)]
-    return [node for node in same if diffs.get(node) != now["diffs"].get(node)]
+    digests = before.digests if isinstance(before.digests, dict) else {}
+    diffs = before.diffs if isinstance(before.diffs, dict) else {}
+    same = [node for node, digest in now.digests.items() if digest == digests.get(node)]
+    return [node for node in same if diffs.get(node) != now.diffs.get(node)]
 
 
 def _number(value: int | str) -> int:
@@ -130,6 +133,5 @@ def _words(value: object) -> str:
     return ", ".join(value) if isinstance(value, list) else str(value)
 
 
-def _refused(plan: dict, found: str) -> dict:
-    refusal = Refusal("plan-stale", found).result()
-    return {**plan, "todo": REFUSED, "refusals": [*plan["refusals"], refusal], "diffs": {}}
+def _refused(plan: ServicePlan, found: str) -> ServicePlan:
+    return plan.refused_for([*plan.refusals, Refusal("plan-stale", found).result()])

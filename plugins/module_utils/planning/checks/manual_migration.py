@@ -14,7 +14,7 @@ from __future__ import annotations
 from ...bound import ACTIVE
 from ...refusal import Refusal
 from ..course import RENAME, REVERSE, Course
-from ..facts import Service
+from ..facts import Findings, Service
 from ..nodes import TIMELOCK
 
 BACKUP = "backup"
@@ -40,13 +40,13 @@ def needed_repair(service: Service) -> str | None:
     store, record = service.store, service.record
     if service.state is None or not (service.whole or service.request.repair):
         return None
-    if record.unfinished and record.get("repair"):
-        return record.get("repair")
+    if record.unfinished and record.document.get("repair"):
+        return record.document.get("repair")
     if store["code"] == MISPLACED:
         return BACKUP
     if not service.invalidated or store["code"]:
         return None
-    if any(int(one["number"]) > store["backup"] for one in store["corroboration"]):
+    if any(int(one["number"]) > (store["backup"] or 0) for one in store["corroboration"]):
         return None
     switched = any(node.mode == TIMELOCK for node in service.read)
     return REST if not switched and service.no_run_switched else None
@@ -57,7 +57,7 @@ def requested_repair(service: Service) -> str | None:
     return needed_repair(service) if service.request.repair else None
 
 
-def check_manual_migration(service: Service, _course: Course) -> list:
+def check_manual_migration(service: Service, _course: Course) -> Findings:
     """A note on what was done by hand, and refusals if a repair cannot prove that all nodes are gone.
 
     Only a probe that has seen a node can prove it gone, and no probe sees a node that cannot start.
@@ -67,14 +67,14 @@ def check_manual_migration(service: Service, _course: Course) -> list:
     repair = needed_repair(service)
     explained = _explained(service, repair)
     # During a rollback or a rename, repair.yml repairs nothing, and the refusal says what to do instead.
-    found: list = [explained] if explained and service.record.began not in (REVERSE, RENAME) else []
+    found: Findings = [explained] if explained and service.record.began not in (REVERSE, RENAME) else []
     anew = repair == REST and not service.record.unfinished
     if anew or (requested_repair(service) == BACKUP and service.store["code"] == MISPLACED):
         found += refuse_unseen_nodes(service, [node.name for node in service.nodes if not node.running])
     return found
 
 
-def refuse_unseen_nodes(service: Service, names: list) -> list:
+def refuse_unseen_nodes(service: Service, names: list[str]) -> Findings:
     """A refusal for the stopped nodes ``names``: no probe has seen them run, so none can prove them gone."""
     if not names:
         return []

@@ -6,14 +6,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Callable
 
 from ...bound import ACTIVE
+from ...look import NamedInstead
 from ...node.files.hold import GIVE_BACK
 from ...refusal import Refusal
 from ..ansible_errors import unread_host
 from ..course import MIGRATE, RENAME, REVERSE, Course
-from ..facts import Service
+from ..facts import Findings, Service
 from ..grouping import grouped
 from ..nodes import EMBEDDED_MODES, HELD, TIMELOCK, Node
 from ..sessions.visibility import nodes_without_session, sessions_seen
@@ -27,7 +29,7 @@ _OF_A_MIGRATION = {REVERSE: ("config-template", "config-tls-missing"), RENAME: (
 """The problems with a node's new file for TimeLock that do not matter to another procedure."""
 
 
-def check_nodes_ready(service: Service, course: Course, sound: bool) -> list:
+def check_nodes_ready(service: Service, course: Course, sound: bool) -> list[Refusal]:
     """Refusals for nodes that cannot take part.
 
     ``sound`` says whether the store was read and is in order. If not, no refusal advises starting a node.
@@ -41,7 +43,7 @@ def check_nodes_ready(service: Service, course: Course, sound: bool) -> list:
         # Why a file is not on the host says more than that it is not.
         beside_the_point = ("config-missing",) * bool(objected) + _OF_A_MIGRATION.get(service.request.direction, ())
         problems = [one for one in node.facts["problems"] if one["code"] not in beside_the_point]
-        found += [Refusal(one["code"], f"{node.name}: {one['found']}", one.get("do")) for one in problems] + objected
+        found += [node.refusal(one) for one in problems] + objected
         if node.config:
             found += [] if objected else _unseen(service, node, course, sound)
             backups = [one for one in node.probe.get("named_instead", []) if one["is_backup"]]
@@ -49,15 +51,14 @@ def check_nodes_ready(service: Service, course: Course, sound: bool) -> list:
     return found
 
 
-def _objected(node: Node, course: Course) -> list:
+def _objected(node: Node, course: Course) -> list[Refusal]:
     """Refusals for what would go wrong when ``node`` is stopped and started."""
     if node.config and node.name not in course.stop and node.mode != HELD:
         return []
-    grave = [one for one in node.probe.get("objections", []) if one["is_grave"]]
-    return [Refusal(one["code"], f"{node.name}: {one['found']}", one["do"]) for one in grave]
+    return [node.refusal(one) for one in node.probe.get("objections", []) if one["is_grave"]]
 
 
-def note_inventory_slips(nodes: list) -> list:
+def note_inventory_slips(nodes: Sequence[Node]) -> list[str]:
     """Notes on what looks wrong in the inventory of ``nodes``, and may work all the same."""
     objections = [
         f"{node.name}: {one['found']} {one['do'].rstrip('.')}"
@@ -71,7 +72,7 @@ def note_inventory_slips(nodes: list) -> list:
     ]
 
 
-def _runs_with(node: Node, other: dict) -> str:
+def _runs_with(node: Node, other: NamedInstead) -> str:
     return f"{node.name} runs with {other['named']}, and the inventory names {other['path']}"
 
 
@@ -88,7 +89,7 @@ def _unread(node: Node) -> Refusal:
 _LIMIT = "Run it with all nodes of the service: without --limit, or with the service's group there."
 
 
-def _unseen(service: Service, node: Node, course: Course, sound: bool) -> list:
+def _unseen(service: Service, node: Node, course: Course, sound: bool) -> list[Refusal]:
     """Refusals where ``node`` does not run, or the probes that are to prove its absence do not see it run."""
     if node.mode == HELD:
         rewritten = course.held and not node.probe["hold_intact"] and not node.probe["hold_undone"]
@@ -114,13 +115,13 @@ def _unseen(service: Service, node: Node, course: Course, sound: bool) -> list:
     if silent:
         found = f"{node.name} runs, and its processes do not listen on port {', '.join(silent)}."
         return [Refusal("probe-blind", found, _WHICH_PORTS)]
-    if node.healthy is False:
-        found = f"{node.name} runs, and is not healthy: {node.probe['health']['detail']}."
+    if (health := node.probe.get("health")) and health["ok"] is False:
+        found = f"{node.name} runs, and is not healthy: {health['detail']}."
         return _down(service, node, found, sound, _HEAL_IT)
     return []
 
 
-def check_down_nodes_were_seen(service: Service, course: Course) -> list:
+def check_down_nodes_were_seen(service: Service, course: Course) -> Findings:
     """A refusal for nodes that are down, if no run has seen them before. The run could not prove them gone."""
     if service.must_be_healthy or service.request.rehearsal or not service.whole or "sessions" not in service.store:
         return []
@@ -135,7 +136,7 @@ def check_down_nodes_were_seen(service: Service, course: Course) -> list:
     return refuse_unseen_nodes(service, [node.name for node in down if not (node.was_seen and node.name in seen)])
 
 
-def check_no_node_serves_unseen(service: Service, _course: Course) -> list:
+def check_no_node_serves_unseen(service: Service, _course: Course) -> list[Refusal]:
     """Refusals for nodes that would be taken for down, and be started a second time."""
     return [_serves_unseen(node) for node in service.read if node.serves_unseen]
 
@@ -161,7 +162,7 @@ def _suspended(node: Node) -> Refusal:
     return Refusal(DOWN, found, do)
 
 
-def _down(service: Service, node: Node, found: str, sound: bool, do: str) -> list:
+def _down(service: Service, node: Node, found: str, sound: bool, do: str) -> list[Refusal]:
     """A refusal for a node that does not serve, with advice that depends on the store's state."""
     if service.request.is_new:
         return []
@@ -194,7 +195,7 @@ def note_left_out(course: Course) -> list[str]:
     return [f"{why.found} {then}. {why.do.rstrip('.')}" for why in course.left_out.values()]
 
 
-def note_undone_holds(service: Service, _course: Course) -> list:
+def note_undone_holds(service: Service, _course: Course) -> list[str]:
     """A note on held nodes that have their original file again. The next run holds them again, and stops them."""
     held = [node for node in service.nodes if node.mode == HELD]
     names = [node.name for node in held if not node.probe["hold_intact"] and node.probe["hold_undone"]]
@@ -204,7 +205,7 @@ def note_undone_holds(service: Service, _course: Course) -> list:
     return [f"{found} holds it again, and stops it if it runs"]
 
 
-def note_held_but_running(service: Service) -> list:
+def note_held_but_running(service: Service) -> list[str]:
     """Notes on held nodes whose process has not ended: nothing starts them again once it has."""
     notes = []
     for node in service.nodes:
@@ -218,7 +219,7 @@ def note_held_but_running(service: Service) -> list:
     return notes
 
 
-def note_stopped_along(nodes: list) -> list:
+def note_stopped_along(nodes: Sequence[Node]) -> list[str]:
     """Notes on the other services that stop with these ``nodes``, and stay down."""
     return [
         f"{unit} stops with the service on {names}, and does not start again by itself: have"
@@ -227,7 +228,7 @@ def note_stopped_along(nodes: list) -> list:
     ]
 
 
-def note_lost_settings(nodes: list) -> list:
+def note_lost_settings(nodes: Sequence[Node]) -> list[str]:
     """Notes on what the processes of these ``nodes`` have, and the next ones may lack."""
     return [
         f"on {names} the service comes back without {what}, unless its start command sees to that"
@@ -235,7 +236,7 @@ def note_lost_settings(nodes: list) -> list:
     ]
 
 
-def note_unchecked_includes(nodes: list) -> list:
+def note_unchecked_includes(nodes: Sequence[Node]) -> list[str]:
     """Notes on includes in the task files of these ``nodes`` that could not be checked."""
     return [
         f"{include}, which only the run can name on {names}: whether Ansible can load it was not looked at"
@@ -243,7 +244,7 @@ def note_unchecked_includes(nodes: list) -> list:
     ]
 
 
-def _where(nodes: list, found_on: Callable[[Node], list]) -> list:
+def _where(nodes: Sequence[Node], found_on: Callable[[Node], list[str]]) -> list[tuple[str, str]]:
     """Pairs of a finding and the comma-separated names of the nodes that have it."""
     found = grouped((one, node.name) for node in nodes for one in found_on(node))
     return [(one, ", ".join(names)) for one, names in found.items()]

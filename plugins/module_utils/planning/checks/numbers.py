@@ -6,15 +6,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Sequence
 
 from ...bound import ACTIVE, INVALIDATED
 from ...refusal import Refusal
+from ...run.journal_line import Witness
 from ...stores.interface import PUNCH_TABLE
+from ...stores.record import FlatRecord
 from ..on_record import OnRecord
+from ..store_look import StoreLook
 
 
-def issued(backup: int | None, corroboration: list, record: Mapping | None) -> list:
+def issued(backup: int | None, corroboration: Sequence[Witness], record: FlatRecord | None) -> list:
     """(source, number) pairs for the timestamps known to be issued, from backup, corroboration and record.
 
     ``record`` is the record's document.
@@ -27,7 +30,7 @@ def issued(backup: int | None, corroboration: list, record: Mapping | None) -> l
     ]
 
 
-def of_left_namespace(corroboration: list, renamed: list) -> list:
+def of_left_namespace(corroboration: Sequence[Witness], renamed: Sequence[str]) -> list[Witness]:
     """The entries of ``corroboration`` that show how far the old namespace has counted.
 
     Once any node is ``renamed``, the punch table gets timestamps from the new namespace.
@@ -35,7 +38,7 @@ def of_left_namespace(corroboration: list, renamed: list) -> list:
     return [one for one in corroboration if not (renamed and one["source"] == PUNCH_TABLE)]
 
 
-def witness_above(number: int, corroboration: list, fresh: int | None = None) -> Refusal | None:
+def witness_above(number: int, corroboration: Sequence[Witness], fresh: int | None = None) -> Refusal | None:
     """A refusal if a store's ``corroboration`` contradicts ``number`` as the largest timestamp issued, or None.
 
     ``fresh`` is a timestamp just issued by TimeLock, given if clients were on TimeLock already. The punch table must
@@ -51,7 +54,9 @@ def witness_above(number: int, corroboration: list, fresh: int | None = None) ->
     return None
 
 
-def contradiction(state: dict, record: Mapping | None, fresh: int | None = None, lost: bool = False) -> Refusal | None:
+def contradiction(
+    state: StoreLook, record: FlatRecord | None, fresh: int | None = None, lost: bool = False
+) -> Refusal | None:
     """Why the bound of ``state`` (a result of timestamp_info) cannot be the largest number issued, or None.
 
     The store's other numbers and all recorded numbers must be at or below the bound. Timestamps from TimeLock, fresh or
@@ -79,7 +84,7 @@ def contradiction(state: dict, record: Mapping | None, fresh: int | None = None,
     return None
 
 
-def behind(state: dict, record: Mapping | None, fresh: int, repairing: bool = False) -> Refusal | None:
+def behind(state: StoreLook, record: FlatRecord | None, fresh: int, repairing: bool = False) -> Refusal | None:
     """Why a TimeLock that gave out ``fresh`` cannot serve the store of ``state``, or None.
 
     TimeLock must be above the backup, the timestamps that clients have recorded since, and its own earlier timestamps.

@@ -6,12 +6,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping, Sequence
+
 from ...client_config.versions import parse_version
+from ...look import ReachFinding
 from ...node.tls.client_ssl import FAILS, MAY_FAIL, UNCHECKED, Finding
 from ...node.tls.reach import ROUTE_CODE
 from ...refusal import Refusal
 from ..course import LEFT_ALONE, NOTHING, Course
-from ..facts import Service
+from ..facts import Findings, Service
 from ..grouping import grouped
 from ..nodes import Node
 
@@ -22,7 +25,7 @@ _MAY_FAIL = " may not get timestamps: "
 _SAY_SO = "If a proxy or a hook opens the route, say so in timelock_reach_unchecked: it is then not checked."
 
 
-def check_nodes_reach_timelock(service: Service, course: Course) -> list[Refusal | str]:
+def check_nodes_reach_timelock(service: Service, course: Course) -> Findings:
     """Refusals for nodes whose start is sure to fail. Notes on those whose start may fail, or was not checked."""
     if course.todo in (NOTHING, LEFT_ALONE):
         return []
@@ -74,14 +77,12 @@ def _unsure(finding: Finding) -> Finding:
     return finding._replace(weight=MAY_FAIL) if finding.weight == FAILS else finding
 
 
-def _of_servers(tried: dict, silent: tuple) -> list[Finding]:
+def _of_servers(tried: Mapping[str, ReachFinding | None], silent: Sequence[str]) -> list[Finding]:
     """One finding for each cause. A client needs only the leader, so nothing is sure while one server may answer."""
     failed = {url: Finding(**finding) for url, finding in tried.items() if finding}
     hopeless = len(failed) == len(tried) and all(one.weight == FAILS for one in failed.values())
-    urls: dict[Finding, list[str]] = {}
-    for url, finding in failed.items():
-        # The plan has a note on a server that does not answer the controller either.
-        if hopeless or not any(one.startswith(f"{url} ") for one in silent):
-            urls.setdefault(finding, []).append(url)
+    # The plan has a note on a server that does not answer the controller either.
+    told = [url for url in failed if hopeless or not any(one.startswith(f"{url} ") for one in silent)]
+    urls = grouped((failed[url], url) for url in told)
     found = [one._replace(found=f"at {', '.join(where)}: {one.found}") for one, where in urls.items()]
     return found if hopeless else [_unsure(one) for one in found]

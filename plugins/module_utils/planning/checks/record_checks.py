@@ -11,8 +11,9 @@ import re
 from ...identity import later_identity
 from ...node.files.epoch import SERVER_LIST
 from ...refusal import Refusal
+from ...stores.record import Holder
 from ..course import MIGRATE, RENAME, REVERSE, Course
-from ..facts import Service, note_accepted
+from ..facts import Findings, Service, note_accepted
 from ..nodes import HELD
 from .configuration_checks import GIVE_IT_THEIRS
 
@@ -38,9 +39,9 @@ def check_no_other_procedure(service: Service) -> Refusal | None:
     """A refusal if a run of another playbook, or a rename to another namespace, is unfinished."""
     record, request = service.record, service.request
     if request.direction == RENAME and record.began == RENAME:
-        if record.get("rename_to") == request.rename_to or service.is_to_be_renamed_back:
+        if service.renaming_to == request.rename_to or service.is_to_be_renamed_back:
             return None
-        found = f"A rename of {service.name} to {record.get('rename_to')} began, and did not end: end that first."
+        found = f"A rename of {service.name} to {service.renaming_to} began, and did not end: end that first."
         return Refusal("rename-unfinished", found)
     wrong = refuse_other_procedure(record.began, request.direction, service.name)
     if wrong and request.timelock_is_lost:
@@ -52,20 +53,21 @@ def advice_after_lost_rename(service: Service) -> str | None:
     """The advice if TimeLock was lost during a rename."""
     if service.record.began != RENAME:
         return None
+    left = service.record.document.get("renamed_from")
     return (
         f"Stop every node of {service.name} first: one that runs takes timestamps as soon as a TimeLock answers. Then "
-        f"bring the namespaces {service.record.get('renamed_from')} and {service.renaming_to}, on a TimeLock at the "
+        f"bring the namespaces {left} and {service.renaming_to}, on a TimeLock at the "
         "same addresses, restored or new, above every timestamp that either ever gave out, with timelock_fast_forward:"
         " see 'TimeLock is lost' in the runbook for that number."
     )
 
 
-def check_not_locked(service: Service, _course: Course) -> list:
+def check_not_locked(service: Service, _course: Course) -> list[Refusal]:
     """A refusal while another run holds the service."""
     return [refuse_locked(service, service.holder)] if service.holder else []
 
 
-def refuse_locked(service: Service, holder: dict) -> Refusal:
+def refuse_locked(service: Service, holder: Holder) -> Refusal:
     """The refusal that names the ``holder`` of the service's lock."""
     found = (
         f"The service {service.name} is held by run {holder['run_id']} of {holder['user']} on {holder['host']} since"
@@ -74,7 +76,7 @@ def refuse_locked(service: Service, holder: dict) -> Refusal:
     return service.request.refuse_suspended(holder, found) or Refusal("operator-locked", found)
 
 
-def check_same_store(service: Service, course: Course) -> list:
+def check_same_store(service: Service, course: Course) -> Findings:
     """Refusals where the store is not the one that runs have used, or has forgotten them.
 
     The operator can accept the store by declaring that it has lost nothing.
@@ -89,10 +91,10 @@ def check_same_store(service: Service, course: Course) -> list:
     if refusal and service.done:
         return [*found, refusal.found]
     said = refusal and refusal.code in [one.code for one in found]
-    return [*found, refusal] if refusal and not said else found
+    return [*found, refusal] if refusal and not said else [*found]
 
 
-def check_holds_have_a_run(service: Service) -> list:
+def check_holds_have_a_run(service: Service) -> list[Refusal]:
     """Refusals for held nodes that no unfinished run would resume.
 
     A node held by the recorded run, or an earlier one, was missing when that run ended.
@@ -101,9 +103,9 @@ def check_holds_have_a_run(service: Service) -> list:
     for node in service.read:
         if node.mode != HELD:
             continue
-        held = f"{node.name} is held by run {node.probe['hold']['run_id']}"
+        held = f"{node.name} is held by run {node.hold['run_id']}"
         if 0 < node.obeyed_epoch <= service.record.epoch:
-            do = _GO_ON if node.probe["hold"].get("playbook") == SERVER_LIST else GIVE_IT_THEIRS
+            do = _GO_ON if node.hold.get("playbook") == SERVER_LIST else GIVE_IT_THEIRS
             refusals.append(Refusal("config-nodes-disagree", f"{held}, which has ended without this node.", do))
         else:
             refusals.append(Refusal("kvs-identity", f"{held}, but the store has no record of that run."))
@@ -118,7 +120,7 @@ def _other_store(service: Service) -> Refusal | None:
     if not service.record.unfinished:
         return None
     try:
-        later_identity(service.record.get("identity"), service.store["identity"])
+        later_identity(service.record.document["identity"], service.store["identity"])
     except Refusal as refusal:
         return refusal
     return None
@@ -142,7 +144,7 @@ def check_record_knows_runs(service: Service) -> Refusal | None:
     return Refusal("kvs-identity", found)
 
 
-def check_same_nodes(service: Service, _course: Course) -> list:
+def check_same_nodes(service: Service, _course: Course) -> Findings:
     """A refusal where an unfinished run knows other nodes than the inventory.
 
     Nodes may be missing once the run has invalidated the store: all were down by then, and a returning node cannot
@@ -151,7 +153,7 @@ def check_same_nodes(service: Service, _course: Course) -> list:
     """
     if service.state is None or not service.record.unfinished:
         return []
-    before, now = service.record.get("nodes"), [*service.names, *service.absent]
+    before, now = service.record.document["nodes"], [*service.names, *service.absent]
     if sorted(before) == sorted(now):
         return []
     gone = [name for name in before if name not in now]
@@ -181,6 +183,6 @@ def check_same_nodes(service: Service, _course: Course) -> list:
     return [Refusal("inventory-changed", found)]
 
 
-def _names_each(reason: str, names: list) -> bool:
+def _names_each(reason: str, names: list[str]) -> bool:
     """Whether the operator's ``reason`` names every node. A reason given for something else does not cover them."""
     return all(re.search(rf"(?<![\w.-]){re.escape(name)}(?![\w-]|\.\w)", reason) for name in names)

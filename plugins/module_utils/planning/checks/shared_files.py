@@ -11,20 +11,25 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Mapping
+from typing import TypedDict
 
-from ..nodes import config_of
+from ..nodes import FleetNode, Node, config_of
 
 
-def shared_file_facts(services: Mapping[str, list]) -> dict[str, dict]:
-    """The keys of each service's plan that tell of shared files. ``services`` are their nodes by name.
+class SharedFiles(TypedDict):
+    """These fields of a ServicePlan."""
 
-    ``shares_with``: the services with another block in a runtime file of its nodes. ``own_digests``: as ``digests``,
-    but without those blocks and a template's comments. ``from_template``: whether every node has a template.
-    """
+    shares_with: list[str]
+    own_digests: dict[str, str | None]
+    from_template: bool
+
+
+def shared_file_facts(services: Mapping[str, list[FleetNode]]) -> dict[str, SharedFiles]:
+    """``services`` are their nodes by name."""
     readers = defaultdict(list)
     for name, nodes in services.items():
         for node in filter(config_of, nodes):
-            if same := (node["look"].get("probe") or {}).get("same_runtime_file"):
+            if same := Node.of(node).probe.get("same_runtime_file"):
                 readers[same].append((name, config_of(node).get("runtime_root")))
     others: dict[str, set[str]] = defaultdict(set)
     for found in readers.values():
@@ -33,7 +38,7 @@ def shared_file_facts(services: Mapping[str, list]) -> dict[str, dict]:
     return {
         name: {
             "shares_with": sorted(others[name]),
-            "own_digests": {node["name"]: (config_of(node) or {}).get("own_digest") for node in nodes},
+            "own_digests": {node["name"]: config_of(node).get("own_digest") for node in nodes},
             "from_template": all(config_of(node).get("from_template") for node in nodes),
         }
         for name, nodes in services.items()

@@ -11,18 +11,19 @@ from ...printable import printable
 from ...refusal import Refusal
 from ...stores.interface import THE_STORE, WAY_BACK, Finding
 from ..course import MIGRATE, RENAME, REVERSE, Course
-from ..facts import Service
+from ..facts import Findings, Service
+from ..store_look import StoreLook
 from .manual_migration import MISPLACED, requested_repair
 from .numbers import contradiction
 from .record_checks import check_no_other_procedure
 
 
-def check_store_was_read(service: Service, _course: Course) -> list:
+def check_store_was_read(service: Service, _course: Course) -> Findings:
     """Why the store could not be read."""
     return [service.store["refusal"]] if "refusal" in service.store else []
 
 
-def check_store_usable(service: Service, _course: Course) -> list:
+def check_store_usable(service: Service, _course: Course) -> Findings:
     """A refusal for a state of the store that no run can begin with, or that another playbook has left."""
     if service.state is None:
         return []
@@ -55,20 +56,20 @@ _OPEN_IT = (
 )
 
 
-def note_began_on_timelock(service: Service, _course: Course) -> list:
+def note_began_on_timelock(service: Service, _course: Course) -> Findings:
     """A note on a service that began on TimeLock."""
     return ["its store never held a bound: it began on TimeLock"] if service.began_on_timelock else []
 
 
-def check_not_rolled_back_by_hand(service: Service, _course: Course) -> list:
+def check_not_rolled_back_by_hand(service: Service, _course: Course) -> Findings:
     """A refusal or a note if the record has the service on TimeLock, but the store is active and no node is there.
 
     A bound made live by hand must be above all timestamps that TimeLock issued, and only TimeLock knows those.
     """
-    on_record = service.record.get("outcome") and not service.record.left_embedded
+    on_record = service.record.document.get("outcome") and not service.record.left_embedded
     if service.state != ACTIVE or not on_record or service.record.unfinished or service.on_timelock:
         return []
-    bound, fresh = service.store["bound"], service.fresh_timestamp
+    bound, fresh = service.store["bound"] or 0, service.fresh_timestamp
     if fresh is None or fresh <= bound:
         return [_TAKEN_BACK]
     found = (
@@ -88,7 +89,7 @@ _RAISE_IT = (
 )
 
 
-def check_rights(service: Service, course: Course) -> list:
+def check_rights(service: Service, course: Course) -> Findings:
     """A refusal where the login may not do what the run would do."""
     missing = service.store.get("missing_rights")
     if not missing or not course.changes_store:
@@ -98,7 +99,7 @@ def check_rights(service: Service, course: Course) -> list:
     ]
 
 
-def check_record_is_safe(service: Service, course: Course) -> list:
+def check_record_is_safe(service: Service, course: Course) -> Findings:
     """A refusal if the record could be lost while the service's data survives.
 
     It is only a note if a run is unfinished, and in a rollback: neither can wait for a repair of the keyspace.
@@ -110,13 +111,13 @@ def check_record_is_safe(service: Service, course: Course) -> list:
     return [f"{risk['found']} {risk['do']}" if is_urgent else Refusal("kvs-record-at-risk", **risk)]
 
 
-def check_replication(service: Service, course: Course) -> list:
+def check_replication(service: Service, course: Course) -> Findings:
     """Refusals and notes on standbys and subscribers.
 
     What hinders a rollback is a note to a migration, which may need one. It is a note to the rollback of an unfinished
     run too: its nodes may be down, and a subscriber goes on whenever it gets what it lacks.
     """
-    said: list = []
+    said: Findings = []
     direction, takes_lock = service.request.direction, course.changes_store or bool(course.turns)
     for finding in (Finding(**one) for one in service.store.get("replication") or []):
         of_way_back = finding.concerns == WAY_BACK
@@ -130,13 +131,13 @@ def check_replication(service: Service, course: Course) -> list:
     return said
 
 
-def rollback_needs(service: Service) -> list:
+def rollback_needs(service: Service) -> list[str]:
     """What an administrator must do so that the store's replication bears a rollback, in sentences."""
     findings = (Finding(**one) for one in service.store.get("replication") or [])
     return [printable(f"{one.found} {one.do}") for one in findings if one.concerns == WAY_BACK]
 
 
-def check_bound_is_highest(service: Service, _course: Course) -> list:
+def check_bound_is_highest(service: Service, _course: Course) -> Findings:
     """A refusal if another known number is above the bound.
 
     A store restored to an older state is allowed if the nodes are on TimeLock, since it does not affect them.
@@ -144,9 +145,9 @@ def check_bound_is_highest(service: Service, _course: Course) -> list:
     if service.state is None:
         return []
     # A guarded bound outside a rollback is live, so it must not be below any known number.
-    live = {"state": ACTIVE} if service.store.get("guarded") and service.record.began != REVERSE else {}
-    store, document = {**service.store, **live}, dict(service.record.document)
-    wrong = contradiction(store, document, service.fresh_timestamp, service.lost_its_invalidation)
+    is_live = service.store.get("guarded") and service.record.began != REVERSE
+    store: StoreLook = {**service.store, "state": ACTIVE} if is_live else service.store
+    wrong = contradiction(store, service.record.document, service.fresh_timestamp, service.lost_its_invalidation)
     if wrong is None:
         return []
     if wrong.code == "bound-below-record" and (service.done or service.record.began == RENAME):

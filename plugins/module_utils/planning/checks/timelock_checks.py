@@ -7,52 +7,52 @@
 from __future__ import annotations
 
 from itertools import takewhile
-from typing import Callable, Mapping
+from typing import Callable
 
 from ...bound import INVALIDATED
 from ...node.files.switching import PUT_BACK
 from ...refusal import Refusal
 from ...run.journal import CHANGED, EFFECTS
 from ...server.configuration import SMALLEST_CLUSTER
+from ...stores.record import Effect, Holder
 from ...timelock.servers import in_common
 from ..course import Course
 from ..facts import OF_TIMELOCK, Service
-from ..nodes import HELD, TIMELOCK, Node
+from ..nodes import HELD, TIMELOCK, FleetNode, Node
 from ..on_record import OnRecord
+from ..store_look import StoreLook, Stores
 from .configuration_checks import is_of_later_run
 from .inventory import services_of
 from .manual_migration import DO, needed_repair, requested_repair
 from .numbers import behind, of_left_namespace
 from .record_checks import advice_after_lost_rename
 
-OWN_NAMESPACES = ("namespace", "rename_to", "renamed_from")
-"""The keys of a record that name the service's own namespaces."""
-
 
 def own_namespaces(
-    nodes: list, stores: Mapping, servers: list, take_over: str | None, holder_gone: Callable[[dict], bool]
-) -> list:
+    nodes: list[FleetNode], stores: Stores, servers: list[str], take_over: str | None,
+    holder_gone: Callable[[Holder], bool],
+) -> list[str]:  # fmt: skip
     """The namespaces on ``servers`` (URLs) that records, stores or configurations show to be a service's own.
 
     A service held by another run is skipped: that run may be checking that nobody takes timestamps.
     """
-    found: set = set()
+    found: set[str | None] = set()
     for name, members in services_of(nodes).items():
         store = stores.get(name) or {}
         record = OnRecord(store.get("record") or {})
         if record.holder_of_another(take_over, holder_gone) is None:
             found |= _own([Node.of(node) for node in members], members[0]["adopt_namespace"], store, record, servers)
-    return sorted(found)
+    return sorted(filter(None, found))
 
 
-def _own(nodes: list, adopted: bool, store: Mapping, record: OnRecord, servers: list) -> set:
+def _own(nodes: list[Node], adopted: bool, store: StoreLook, record: OnRecord, servers: list[str]) -> set[str | None]:
     read = [node for node in nodes if node.config]
     used = {node.namespace for node in read}
     said = adopted or any(node.mode == TIMELOCK for node in read)
-    if record.get("namespace"):
-        here = said or in_common(record.get("servers") or [], servers)
+    if record.document.get("namespace"):
+        here = said or in_common(record.document.get("servers") or [], servers)
         later = {node.namespace for node in read if is_of_later_run(node, record)}
-        return used & {record.get(key) for key in OWN_NAMESPACES} | later if here else set()
+        return used & record.namespaces | later if here else set()
     return used if said or store.get("state") == INVALIDATED else set()
 
 
@@ -68,15 +68,16 @@ def highest_known(service: Service) -> int | None:
     """
     store, record = service.store, service.record
     backup = store.get("backup")
-    if backup is None or not service.invalidated or store["code"] or record.get("numbers") != {"bound": str(backup)}:
+    if backup is None or not service.invalidated or store["code"] or record.numbers != {"bound": str(backup)}:
         return None
-    alone = sorted(record.get("nodes") or []) == sorted(service.names) and not record.get("repair")
+    alone = sorted(record.document.get("nodes") or []) == sorted(service.names) and not record.document.get("repair")
     below = all(int(one["number"]) <= backup for one in store["corroboration"])
     held = all(_is_held_since(node, record.epoch) for node in service.nodes)
-    return backup if alone and below and held and _invalidated(record.get("journal") or [], service.names) else None
+    journal = record.document.get("journal") or []
+    return backup if alone and below and held and _invalidated(journal, service.names) else None
 
 
-def _invalidated(journal: list, names: list) -> bool:
+def _invalidated(journal: list[Effect], names: list[str]) -> bool:
     """Whether the run of ``journal`` has held each node, brought TimeLock up to TS, and then invalidated the store.
 
     TimeLock was not above TS before, or the run would not have changed it.
@@ -95,17 +96,17 @@ def _is_held_since(node: Node, epoch: int) -> bool:
     if node.mode != HELD or node.own_mode == TIMELOCK:
         return False
     never_switched = node.switched.get("how") in (None, PUT_BACK) and not node.switched.get("embedded")
-    by_it = node.probe["hold"].get("epoch") == node.obeyed_epoch == epoch
+    by_it = node.hold.get("epoch") == node.obeyed_epoch == epoch
     gone = node.process.seen and not node.running
     return by_it and never_switched and node.probe["hold_intact"] and gone
 
 
-def check_timelock_answers(service: Service, _course: Course) -> list:
+def check_timelock_answers(service: Service, _course: Course) -> list[Refusal]:
     """Why TimeLock cannot be used."""
     return list(service.timelock.refusals)
 
 
-def note_silent_servers(service: Service) -> list:
+def note_silent_servers(service: Service) -> list[str]:
     """A note on listed servers that do not answer: one may be misspelt, and a quorum is counted over the list."""
     silent, listed = service.timelock.silent, service.request.servers
     if not silent:
@@ -114,7 +115,7 @@ def note_silent_servers(service: Service) -> list:
     return [f"{OF_TIMELOCK}{len(silent)} of {len(listed)} servers {do} not answer: {'; '.join(silent)}"]
 
 
-def note_short_list(service: Service) -> list:
+def note_short_list(service: Service) -> list[str]:
     """A note if fewer servers are listed than a cluster has. The servers do not tell the plan who else there is."""
     count = len(service.request.servers)
     if not 0 < count < SMALLEST_CLUSTER:
@@ -125,7 +126,7 @@ def note_short_list(service: Service) -> list:
     ]
 
 
-def check_timelock_ready(service: Service, _course: Course) -> list:
+def check_timelock_ready(service: Service, _course: Course) -> list[Refusal]:
     """A refusal where TimeLock is behind the store, or has the namespace for somebody else."""
     if service.state is None or service.timelock.refusals:
         return []
@@ -141,7 +142,7 @@ def check_timelock_ready(service: Service, _course: Course) -> list:
     wrong = check_timelock_above_store(service)
     if wrong:
         return [wrong]
-    own = service.record.get("namespace") == namespace and service.same_cluster
+    own = service.record.document.get("namespace") == namespace and service.same_cluster
     used_already = service.all_on_timelock and not service.record.unfinished
     if listed and not (own or used_already or service.request.adopt_namespace):
         found = f"TimeLock has a namespace {namespace} already, {_why_not_own(service)}."
@@ -151,8 +152,8 @@ def check_timelock_ready(service: Service, _course: Course) -> list:
 
 def _why_not_own(service: Service) -> str:
     """In words, why a namespace that TimeLock has is not the service's."""
-    if service.record.get("namespace") == service.namespace:
-        servers = ", ".join(service.record.get("servers") or ["not named"])
+    if service.record.document.get("namespace") == service.namespace:
+        servers = ", ".join(service.record.document.get("servers") or ["not named"])
         return f"and the one on record is on other servers: {servers}"
     return f"and no record says that it belongs to {service.name}"
 
@@ -163,11 +164,11 @@ def check_timelock_above_store(service: Service) -> Refusal | None:
     if not isinstance(fresh, int):
         return fresh
     unused = bool(needed_repair(service)) and not any(node.runs_on_timelock for node in service.nodes)
-    store, record = dict(service.store), dict(service.record.document)
+    store, record = service.store.copy(), service.record.document
     if service.renaming_to is not None and service.namespace == service.renaming_to:
         # The recorded numbers belong to the old namespace.
         record = {}
-    if record or service.record.get("renames_back"):
+    if record or service.record.document.get("renames_back"):
         store["corroboration"] = of_left_namespace(store["corroboration"], service.renamed)
     wrong = behind(store, record, fresh, bool(requested_repair(service)) and unused)
     return wrong and Refusal(wrong.code, wrong.found, DO if unused else advice_after_lost_rename(service))

@@ -15,14 +15,14 @@ from ...refusal import Refusal
 from ...route import current_route
 from ...timelock.servers import parse_server
 from ..course import MIGRATE, RENAME, REVERSE, Course
-from ..facts import Service
+from ..facts import Findings, Service
 from ..nodes import EMBEDDED_MODES, TIMELOCK, Node
 from .configuration_checks import is_on_another_timelock
 from .manual_migration import refuse_unseen_nodes
 from .record_checks import check_record_knows_runs
 
 
-def check_nodes_restarted(service: Service, _course: Course) -> list:
+def check_nodes_restarted(service: Service, _course: Course) -> list[Refusal]:
     """Refusals for nodes not restarted since their file was switched to TimeLock, while the store is invalidated.
 
     A process reads the file at its start, and a TimeLock client has a connection to TimeLock. Until the service is
@@ -44,7 +44,7 @@ def check_nodes_restarted(service: Service, _course: Course) -> list:
 RESTART = "Stop it now: it may issue timestamps from memory. When it is gone, start it: it reads its file then."
 
 
-def _older_than_file(service: Service) -> list:
+def _older_than_file(service: Service) -> list[Node]:
     """The nodes whose process started before their file for TimeLock was last changed."""
     switched = [node for node in service.read if node.mode == TIMELOCK]
     return [node for node in switched if node.running and node.process.older_than_file]
@@ -63,14 +63,14 @@ def _is_connected(service: Service, node: Node) -> bool:
     return False
 
 
-def check_own_migration(service: Service, _course: Course) -> list:
+def check_own_migration(service: Service, _course: Course) -> Findings:
     """A node that was started to migrate its service itself may do so at any time.
 
     No node may run with its old configuration meanwhile.
     """
     if service.state != ACTIVE or not service.record.client_may_migrate:
         return []
-    found: list = [_MAY_MIGRATE]
+    found: Findings = [_MAY_MIGRATE]
     running = [node.name for node in service.nodes if node.runs_old]
     if running and not service.run_is_at_it:
         message = f"{', '.join(running)} runs with its old configuration, beside a node that may be on TimeLock."
@@ -89,7 +89,7 @@ _STOP_IT = (
 )
 
 
-def check_not_live_beside_timelock(service: Service, _course: Course) -> list:
+def check_not_live_beside_timelock(service: Service, _course: Course) -> list[Refusal]:
     """A refusal for a bound that a rollback has made live, beside nodes that are configured for TimeLock."""
     if service.state != ACTIVE and service.live and service.on_timelock and not service.run_is_at_it:
         return [refuse_live_bound(service)]
@@ -105,7 +105,7 @@ def refuse_live_bound(service: Service, do: str | None = None) -> Refusal:
     return Refusal("config-mixed-active", found, do)
 
 
-def check_not_active_under_timelock(service: Service, _course: Course) -> list:
+def check_not_active_under_timelock(service: Service, _course: Course) -> Findings:
     """Refusals for a store that is active although nodes are configured for TimeLock.
 
     If the store has lost its invalidation, the operator can declare that no other client is left.
@@ -113,14 +113,14 @@ def check_not_active_under_timelock(service: Service, _course: Course) -> list:
     if not _is_active_under_timelock(service):
         return []
     unaware = _unaware(service)
-    refusals: list = [_not_restarted_on_active(service, unaware)] if unaware else []
+    refusals: Findings = [_not_restarted_on_active(service, unaware)] if unaware else []
     refusal = _active(service)
     if refusal is None:
         return refusals
     return [*refusals, service.request.unless_accepted(refusal) if service.lost_its_invalidation else refusal]
 
 
-def accepted_as_active(service: Service) -> list:
+def accepted_as_active(service: Service) -> list[Refusal]:
     """The refusal that the operator has accepted for a store that lost its invalidation. The state is still wrong."""
     forward = service.request.direction == MIGRATE
     if not forward or not _is_active_under_timelock(service) or not service.lost_its_invalidation:
@@ -133,7 +133,7 @@ def _is_active_under_timelock(service: Service) -> bool:
     return service.state == ACTIVE and bool(service.on_timelock) and not service.record.client_may_migrate
 
 
-def _unaware(service: Service) -> list:
+def _unaware(service: Service) -> list[str]:
     """The names of the nodes not restarted since their file was switched to TimeLock."""
     return [node.name for node in _older_than_file(service) if not _is_connected(service, node)]
 
@@ -143,7 +143,7 @@ def _is_idle(service: Service) -> bool:
     return [node.name for node in service.read if node.running] == _unaware(service) and service.no_run_switched
 
 
-def _not_restarted_on_active(service: Service, names: list) -> Refusal:
+def _not_restarted_on_active(service: Service, names: list[str]) -> Refusal:
     """The refusal for nodes not restarted since their file was switched to TimeLock, while the store is active.
 
     Such a process may keep running if TimeLock has issued no timestamp to the service, and issues none now.
@@ -172,7 +172,7 @@ def _active(service: Service) -> Refusal | None:
         return Refusal("config-mixed-active", found, _LET_THE_OTHERS_RUN if waiting else do)
     if idle and unaware:
         return None
-    if idle and not service.record.get("namespace") and _is_unknown_to_timelock(service):
+    if idle and not service.record.document.get("namespace") and _is_unknown_to_timelock(service):
         found = (
             f"All nodes of {service.name} are down and configured for TimeLock. TimeLock has no namespace"
             f" {service.namespace}, and"
@@ -196,7 +196,7 @@ def _given_out_twice(service: Service) -> str | None:
     left_live = service.record.left_embedded and service.no_run_switched
     if service.fresh_timestamp is None:
         return _STOP_ALL if left_live else None
-    if service.fresh_timestamp <= service.store["bound"]:
+    if service.fresh_timestamp <= (service.store["bound"] or 0):
         return _STOP_ALL
     return _WHETHER_IT_WAS_AHEAD if left_live else None
 
@@ -236,7 +236,7 @@ _WHETHER_IT_WAS_AHEAD = (
 )
 
 
-def find_drift(service: Service) -> list:
+def find_drift(service: Service) -> list[Refusal]:
     """Refusals for states that must never occur, whatever the run is to do. ``status`` raises an alarm for them.
 
     If the nodes are switched back and the store is active, the service was taken back by hand: the checks report that,
@@ -246,13 +246,13 @@ def find_drift(service: Service) -> list:
     return undone + _drifted(service)
 
 
-def note_rewritten_at_start(service: Service) -> list:
+def note_rewritten_at_start(service: Service) -> list[str]:
     """Notes on nodes whose start writes their configuration anew. No refusal: only a start shows that it is mended."""
     do = "unless that is fixed, or gives the new configuration, the next start undoes what a run puts there"
     return [f"{found}: {do}" for found, _alarms in _rewritten(service)]
 
 
-def _rewritten(service: Service) -> list:
+def _rewritten(service: Service) -> list[tuple[str, bool]]:
     """For each file that a node's last start by a run has rewritten: a sentence, and whether that keeps it down."""
     return [
         (
@@ -264,7 +264,7 @@ def _rewritten(service: Service) -> list:
     ]
 
 
-def _drifted(service: Service) -> list:
+def _drifted(service: Service) -> list[Refusal]:
     if service.live:
         return accepted_as_active(service) + _on_a_copy_of_before(service)
     if not service.invalidated or service.record.began == REVERSE:
@@ -275,7 +275,7 @@ def _drifted(service: Service) -> list:
     return found + _switched_back(service.nodes)
 
 
-def _switched_back(nodes: Iterable[Node], do: str | None = None) -> list:
+def _switched_back(nodes: Iterable[Node], do: str | None = None) -> list[Refusal]:
     """Refusals for nodes that were switched to TimeLock, and whose configuration leads elsewhere now.
 
     A handover repairs them, unless ``do`` gives other advice.
@@ -291,7 +291,7 @@ def _switched_back(nodes: Iterable[Node], do: str | None = None) -> list:
     ]
 
 
-def _on_a_copy_of_before(service: Service) -> list:
+def _on_a_copy_of_before(service: Service) -> list[Refusal]:
     """Nodes that a run has brought to TimeLock, and that serve again on a store which has forgotten that run."""
     if service.run_is_at_it or not check_record_knows_runs(service):
         return []
@@ -304,7 +304,7 @@ _COPY_OF_BEFORE = (
 )
 
 
-def _old_running(service: Service) -> list:
+def _old_running(service: Service) -> list[Refusal]:
     """Refusals for nodes that run on an old configuration although the store is invalidated.
 
     Such a node issues what is left of its block from memory, below what TimeLock issues. A handover stops it.
@@ -319,7 +319,7 @@ def _old_running(service: Service) -> list:
     ]
 
 
-def _on_both_sides(service: Service) -> list:
+def _on_both_sides(service: Service) -> list[Refusal]:
     """A refusal if one node runs on TimeLock and another on its old configuration. Held nodes count by kept file."""
     old = [node.name for node in service.nodes if node.runs_old]
     new = [node.name for node in service.nodes if node.runs_on_timelock]
@@ -329,7 +329,7 @@ def _on_both_sides(service: Service) -> list:
     return [Refusal("config-mixed-active", found)]
 
 
-def _on_two_namespaces(service: Service) -> list:
+def _on_two_namespaces(service: Service) -> list[Refusal]:
     """A refusal if nodes run on TimeLock with different namespaces, which repeat each other's timestamps."""
     running = {node.name: node.namespace for node in service.nodes if node.runs_on_timelock}
     if len(set(running.values())) < 2:

@@ -16,7 +16,7 @@ from ...client_config.versions import parse_version
 from ...refusal import Refusal
 from ...server.versions import ISSUES_ONCE, PACKAGED
 from ..course import LEFT_ALONE, NOTHING, Course
-from ..facts import Service
+from ..facts import Findings, Service
 from .reach_checks import NOT_CHECKED
 
 _LAST_UNSAFE_PACKAGE = (0, 438, 0)
@@ -28,9 +28,9 @@ _FIRST_SAFE_PACKAGE = (0, 1161, 0)
 class _Need(NamedTuple):
     """Clients from ``client`` on need a server of that ``tag`` or that ``package``: surely, or for some calls."""
 
-    client: tuple
-    tag: tuple
-    package: tuple
+    client: tuple[int, ...]
+    tag: tuple[int, ...]
+    package: tuple[int, ...]
     sure: bool
 
 
@@ -48,7 +48,7 @@ _NUMBERING = f"A bare version is a tag of AtlasDB; one of Palantir's own package
 
 
 class _Declared(NamedTuple):
-    numbers: tuple
+    numbers: tuple[int, ...]
     is_packaged: bool
 
     @classmethod
@@ -72,7 +72,7 @@ def check_server_is_safe(version: str) -> list[Refusal]:
     return [Refusal("timelock-too-old", found)] if server.numbers < ISSUES_ONCE else []
 
 
-def check_client_fits_server(service: Service, course: Course) -> list[Refusal | str]:
+def check_client_fits_server(service: Service, course: Course) -> Findings:
     """A refusal if the service's client asks TimeLock for what that does not have; a note if it may."""
     version = service.request.server_version
     if not version or course.todo in (NOTHING, LEFT_ALONE) or check_server_is_safe(version):
@@ -96,5 +96,5 @@ def check_client_fits_server(service: Service, course: Course) -> list[Refusal |
     return [f"{said}, and may use calls that TimeLock {version} does not have. Upgrade that to {wanted} or later"]
 
 
-def _dotted(numbers: tuple) -> str:
+def _dotted(numbers: tuple[int, ...]) -> str:
     return ".".join(map(str, numbers))

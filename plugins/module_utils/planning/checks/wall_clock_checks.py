@@ -6,25 +6,19 @@
 
 A configuration is no evidence for either. A punch is dated by the clock of the lock service: the node's own, the
 leading node's, or that of TimeLock's leader. So the clock takes a step at each handover.
-
-A store's ``punches`` is the result of punches.read_punches. In it, ``nodes`` has the latest punch by each running
-node's clock, and ``punches`` the latest at sample times up to ``now``, in order; ``before`` has some from before the
-requested period. ``servers`` has the time of each TimeLock server that tells it, and ``of_servers`` every punch of the
-last minutes by those clocks. ``bound_written`` is when the live bound was written, if the store reports that.
-``unread`` is why the probe failed.
 """
 
 from __future__ import annotations
 
 from datetime import datetime, timezone
-from typing import Mapping
 
 from ...client_config.reading import LEADER
 from ...client_config.versions import parse_version
 from ...refusal import Refusal
 from ..course import MOVES, Course
-from ..facts import OF_TIMELOCK, Service
+from ..facts import OF_TIMELOCK, Findings, Service
 from ..nodes import EMBEDDED_MODES, Node
+from ..store_look import Punch
 
 WHEN_IDLE_SINCE = (0, 158, 6)
 """From this version on, a client punches a timestamp even while it is idle (release notes)."""
@@ -36,7 +30,7 @@ _UNSEEN_STEP = 24 * 60 * _MINUTE
 """The step at a handover may have been this much larger than the clocks now tell: they may have been set since."""
 
 
-def check_uses_this_store(service: Service, course: Course) -> list:
+def check_uses_this_store(service: Service, course: Course) -> Findings:
     """A refusal if a node should have written to this store and did not; a note if that cannot be determined."""
     if course.todo not in MOVES or "punches" not in service.store:
         return []
@@ -83,7 +77,7 @@ def why_unseen(service: Service) -> str | None:
     return f"{'; '.join(excuses)}."
 
 
-def _silent(service: Service) -> list:
+def _silent(service: Service) -> list[str]:
     """The names of nodes that must have written something here by now, and did not."""
     if service.store["punches"]["unread"]:
         return []
@@ -91,7 +85,7 @@ def _silent(service: Service) -> list:
     return [node.name for node in unseen if not _excuse(service, node)]
 
 
-def _running(service: Service) -> list:
+def _running(service: Service) -> list[Node]:
     """The nodes that run and whose configuration and clock are known."""
     return [node for node in service.read if node.running and "clock" in node.probe]
 
@@ -108,7 +102,7 @@ def _was_seen(service: Service, node: Node) -> bool:
     return any(punch and abs(clock - punch["at"]) <= _patience(node) for clock, punch in latest)
 
 
-def _by_timelock(service: Service, node: Node) -> list:
+def _by_timelock(service: Service, node: Node) -> list[Punch]:
     """The punches of the last minutes by the clocks of TimeLock's servers, among which ``node`` must have one."""
     probe = service.store["punches"]
     clocks = (probe.get("servers") or {}).values()
@@ -162,10 +156,12 @@ def _bound_was_written(service: Service) -> bool:
     """Whether the live bound was written since the service started, as happens at the first embedded timestamp."""
     written = service.store["punches"].get("bound_written")
     embedded = [node for node in _running(service) if node.mode in EMBEDDED_MODES]
-    return bool(written and embedded) and written >= min(_clock(node) - _runs_for(node) for node in embedded)
+    if not written or not embedded:
+        return False
+    return written >= min(_clock(node) - _runs_for(node) for node in embedded)
 
 
-def check_timestamps_rose(service: Service, _course: Course) -> list:
+def check_timestamps_rose(service: Service, _course: Course) -> Findings:
     """A refusal where clients on TimeLock get smaller timestamps than the service had before.
 
     A run may have migrated the service from the wrong table, whose bound was too small. That run's record is stored
@@ -183,7 +179,7 @@ def check_timestamps_rose(service: Service, _course: Course) -> list:
     return [f"run {one['run_id']} has its record with another table, {one['table']}" for one in elsewhere]
 
 
-def _fall_until_now(service: Service) -> tuple[Mapping, Mapping] | None:
+def _fall_until_now(service: Service) -> tuple[Punch, Punch] | None:
     """(earlier punch, present punch) if an earlier punch has a larger timestamp than clients get now."""
     probe = service.store.get("punches")
     if not probe or not probe["punches"]:
@@ -204,7 +200,7 @@ def _fall_until_now(service: Service) -> tuple[Mapping, Mapping] | None:
     return next(((one, highest) for one in larger if abs(one["at"] - highest["at"]) > _SLACK), None)
 
 
-def _first_fall(service: Service, earlier: list, later: list) -> tuple[Mapping, Mapping] | None:
+def _first_fall(service: Service, earlier: list[Punch], later: list[Punch]) -> tuple[Punch, Punch] | None:
     """A punch of ``earlier`` and a smaller one of ``later``, dated further apart than different clocks explain."""
     edge, probe = _handed_over_at(service), service.store["punches"]
     of_nodes = [_clock(node) for node in service.read if "clock" in node.probe]
@@ -226,28 +222,28 @@ def _first_fall(service: Service, earlier: list, later: list) -> tuple[Mapping, 
 
 def _handed_over_at(service: Service) -> int:
     """The timestamp after which the service's present lock service took over; 0 if it never had another."""
-    store, numbers = service.store, service.record.get("numbers") or {}
+    store, numbers = service.store, service.record.numbers
     if service.invalidated or service.on_timelock:
         return store["backup"] or max(store["bound"] or 0, int(numbers.get("bound", 0)))
     return int(numbers.get("fresh", 0))
 
 
-def _spread(clocks: list) -> int:
+def _spread(clocks: list[int]) -> int:
     return max(clocks, default=0) - min(clocks, default=0)
 
 
-def _timestamp(punch: Mapping) -> int:
+def _timestamp(punch: Punch) -> int:
     return punch["timestamp"]
 
 
-def _describe(before: Mapping, after: Mapping) -> str:
+def _describe(before: Punch, after: Punch) -> str:
     return (
         f"At {_time(before['at'])} its clients wrote down the timestamp {before['timestamp']}, and at"
         f" {_time(after['at'])} {after['timestamp']}."
     )
 
 
-def note_history(service: Service, _course: Course) -> list:
+def note_history(service: Service, _course: Course) -> Findings:
     """A note on the punches in the requested period, unless timestamps went back in it."""
     probe = service.store.get("punches")
     if not probe or not probe["hours"] or find_timestamps_going_back(service) or _fall_until_now(service):
@@ -263,7 +259,7 @@ def note_history(service: Service, _course: Course) -> list:
     ]
 
 
-def find_timestamps_going_back(service: Service) -> list:
+def find_timestamps_going_back(service: Service) -> list[Refusal]:
     """A refusal if a smaller timestamp was punched after a larger one in the requested period.
 
     A clock that was set back since, or that is wrong on a machine that is gone, looks the same.
@@ -275,7 +271,7 @@ def find_timestamps_going_back(service: Service) -> list:
     return [Refusal("timestamps-went-back", _describe(*fall))] if fall else []
 
 
-def note_timelock_clocks(service: Service, _course: Course) -> list:
+def note_timelock_clocks(service: Service, _course: Course) -> Findings:
     """A note on the TimeLock servers whose clock is far from the controller's."""
     probe = service.store.get("punches") or {}
     ahead = {url: clock - probe["now"] for url, clock in (probe.get("servers") or {}).items()}

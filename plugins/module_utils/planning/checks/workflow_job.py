@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Container, Iterable, Mapping
 
 from ...refusal import Refusal
+from ..plan_file import KeptPlan
 
 JOB = "timelock_workflow_job"
 """The variable that gives a job the run id of its ``plan``, its own ``services`` and ``name``, and the names of the
@@ -18,7 +19,7 @@ _AGAIN = "Make the workflow anew from the plan that is agreed, then launch it."
 
 
 def refuse_job(
-    job: object, kept: Mapping | None, services: Iterable[str], handed: Container[str] | None = None
+    job: object, kept: KeptPlan | None, services: Iterable[str], handed: Container[str] | None = None
 ) -> Refusal | None:
     """The Refusal of a workflow's ``job`` whose ``kept`` plan or whose ``services`` are not the workflow's, or which
     comes after one that has not ended well.

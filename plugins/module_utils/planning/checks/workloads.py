@@ -11,9 +11,9 @@ from collections.abc import Iterator
 
 from ...refusal import Refusal
 from ..course import MIGRATE, MOVES, NEW_LIST, REVERSE, ROLLING, Course
-from ..facts import Service
+from ..facts import Findings, Service
 from ..nodes import TIMELOCK, Node
-from ..store_look import asks_for_fence
+from ..store_look import asks_for_fence, will_be_fenced
 from .client_migration import AUTOMATED
 
 _UNSUPPORTED = "workload-unsupported"
@@ -26,7 +26,7 @@ _SCALE_IT = "Scale it to 1, and keep any autoscaler from raising that."
 _FENCE = "Put up a fence (atlasdb_kvs_new_login)"
 
 
-def check_workloads(service: Service, course: Course) -> list[Refusal | str]:
+def check_workloads(service: Service, course: Course) -> Findings:
     """Refusals for what cannot be done, or not be proved, on Kubernetes."""
     nodes = [node for node in service.read if node.workload] if course.todo in MOVES else []
     checks = (_procedure, _rollout, _proxy, _lost_pods, _leader_block, _surge, _order)
@@ -47,7 +47,7 @@ def _outage_by_list(service: Service, node: Node) -> str:
 def _is_left_by_a_run(service: Service) -> bool:
     """A run that brings a new list is on record by that list alone, and one that only starts nodes by its lock."""
     request, record = service.request, service.record
-    is_begun = record.get("new_list") or (request.starts_only and record.get("holder"))
+    is_begun = record.document.get("new_list") or (request.starts_only and record.document.get("holder"))
     return record.unfinished or bool(request.direction == NEW_LIST and is_begun)
 
 
@@ -75,8 +75,7 @@ def _rollout(service: Service, node: Node) -> Iterator[Refusal]:
 
 def _proxy(service: Service, node: Node) -> Iterator[Refusal]:
     """A proxy in each pod need not keep a session for a client that the run has missed."""
-    hosts = (node.config.get("way") or {}).get("hosts", [])
-    local = [f"a proxy at {host}" for host in hosts if host and _LOOPBACK.fullmatch(host)]
+    local = [f"a proxy at {host}" for host, _port in node.store_servers if host and _LOOPBACK.fullmatch(host)]
     has_fence = asks_for_fence(service.store)
     if (proxies := [*node.workload["proxies"], *local]) and service.state is not None and not has_fence:
         found = f"{node.name}: its pods reach the store through {proxies[0]}. A service mesh needs a fence."
@@ -85,7 +84,7 @@ def _proxy(service: Service, node: Node) -> Iterator[Refusal]:
 
 def _lost_pods(service: Service, node: Node) -> Iterator[Refusal | str]:
     """Pods whose end no stop can be sure to see. A rollback lets the old login in again, so no fence helps there."""
-    if service.request.direction == MIGRATE and asks_for_fence(service.store) and not service.request.puts_back:
+    if will_be_fenced(service.store, service.request.direction) and not service.request.puts_back:
         return
     if node.workload["ending"] and not _is_left_by_a_run(service):
         found = f"{node.name}: the deletion of {', '.join(node.workload['ending'])} has not ended."

@@ -24,7 +24,7 @@ from ..node_state import (
     states_of,
 )
 from ..service_plan import ServicePlan
-from .expected import format_duration
+from .downtime import format_duration
 
 STARTING, RESTARTED, RESTARTING = "starting", "restarted", "restarting"
 HUNG, UNHEALTHY, DEAD = "hung", "unhealthy", "dead"

@@ -9,7 +9,13 @@ Timestamps are decimal text: a program that reads JSON's numbers as floats would
 
 from __future__ import annotations
 
+from typing import Any, Mapping
+
+from ..service_plan import Reason, RunPlan
 from .status import CommandFor, fleet_status, no_command
+
+JsonDocument = Mapping[str, Any]
+"""A plan, a status or a report in this format."""
 
 FORMAT = "atlasdb.timelock/1"
 
@@ -34,7 +40,7 @@ _REFUSALS = ("refusals", "drifted")
 
 
 def document(
-    kind: str, plan: dict, made: str, by: dict, ends: dict | None = None, command_for: CommandFor = no_command
+    kind: str, plan: RunPlan, made: str, by: dict, ends: dict | None = None, command_for: CommandFor = no_command
 ) -> dict:
     """``plan`` (a result of fleet_plan, with ``run_id``) as a document of ``kind``.
 
@@ -53,7 +59,7 @@ def document(
     return {"format": FORMAT, "kind": kind, "made": made, "by": by, **fleet, "services": services}
 
 
-def _service(plan: dict) -> dict:
+def _service(plan: Mapping[str, Any]) -> dict:
     told = {key: plan.get(key) for key in SERVICE}  # The journal of an earlier release lacks the newer keys.
     for key in _NUMBERS:
         told[key] = None if plan[key] is None else str(plan[key])
@@ -63,5 +69,5 @@ def _service(plan: dict) -> dict:
     return told
 
 
-def _refusal(refusal: dict) -> dict:
+def _refusal(refusal: Reason) -> dict:
     return {key: refusal[key] for key in ("code", "found", "do")}

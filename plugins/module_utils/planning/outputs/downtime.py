@@ -45,3 +45,7 @@ def _still_down(stops: Mapping[str, str], now: ServicePlan | None) -> str:
     if read_at is None or any(one.serves for one in states):
         return f"told to stop at {since:%H:%M:%S} UTC: {abbreviate_names(list(stops))}"
     return f"outage {max(0.0, read_at - since.timestamp()):.0f} s so far, since {since:%H:%M:%S} UTC"
+
+
+def format_duration(seconds: float) -> str:
+    return f"{seconds:.0f} s" if seconds < 120 else f"{seconds / 60:.0f} min"

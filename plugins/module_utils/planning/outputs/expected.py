@@ -12,12 +12,16 @@ from datetime import datetime, timedelta
 from heapq import heapreplace
 from itertools import islice
 from statistics import median
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
+from ...look import WorkloadInfo
 from ...run import journal
 from ..course import MIGRATE, MIGRATED, RENAME, RENAMED, REVERSE, REVERSED
 from ..grouping import grouped
-from ..waves import processors
+from ..service_plan import Expected, PlanResult, ServicePlan, service_plans
+from ..waves import Waves, processors
+from .document import JsonDocument
+from .downtime import format_duration
 
 _ENDS = {MIGRATE: MIGRATED, REVERSE: REVERSED, RENAME: RENAMED}
 
@@ -54,9 +58,9 @@ class _Kind(NamedTuple):
     """How the store's clients are seen. Where they are not, a rollback waits until TimeLock is idle."""
 
     @classmethod
-    def of(cls, plan: Mapping, outcome: str) -> _Kind:
-        migration = plan.get("migration") if outcome == MIGRATED else None
-        return cls(outcome, frozenset(plan.get("up", {}).values()), migration, (plan.get("view") or {}).get("kind"))
+    def of(cls, plan: ServicePlan, outcome: str) -> _Kind:
+        migration = plan.migration if outcome == MIGRATED else None
+        return cls(outcome, frozenset(plan.up.values()), migration, plan.view.get("kind"))
 
 
 class _Run(NamedTuple):
@@ -74,15 +78,17 @@ class Pods(NamedTuple):
     starts_in_turn: bool = False
 
     @classmethod
-    def of(cls, workload: Mapping) -> Pods:
-        return cls(**{key: workload[key] for key in cls._fields if workload.get(key)})
+    def of(cls, workload: WorkloadInfo) -> Pods:
+        return cls(
+            workload.get("replicas") or 1, workload.get("stop_seconds") or 0, bool(workload.get("starts_in_turn"))
+        )
 
 
 def expected_times(
-    services: dict, batches: dict, reports: Iterable[dict], restarts: Mapping, now: datetime, together: Collection = (),
-    workloads: Mapping[str, Pods] | None = None,
-) -> dict:  # fmt: skip
-    """``outage_seconds`` by service, ``run_seconds`` from the first step to the last, and the same in ``lines``.
+    services: Mapping[str, PlanResult], batches: Waves, reports: Iterable[JsonDocument], restarts: Mapping[str, float],
+    now: datetime, together: Collection[str] = (), workloads: Mapping[str, Pods] | None = None,
+) -> Expected:  # fmt: skip
+    """How long the outages and the run will take.
 
     ``services`` are plans by name, ``batches`` their waves, and ``restarts`` the seconds that their restarts take. A
     service's own last run of the same kind counts first, then its rehearsal, then its restart, then the median of the
@@ -90,7 +96,7 @@ def expected_times(
     at a time with which it was measured to the number of this run. ``together`` are the services whose nodes all start
     at once. ``workloads`` has the pods of the services on Kubernetes.
     """
-    moving = {name: plan for name, plan in services.items() if plan["todo"] in _ENDS}
+    moving = {name: plan for name, plan in service_plans(services).items() if plan.todo in _ENDS}
     side_by_side = batches["at_once"] > 1
     is_apart = side_by_side or len(batches["sizes"]) == len(moving)
     pods = workloads or {}
@@ -109,14 +115,14 @@ def expected_times(
 
 
 def _estimates(
-    plans: dict, earlier: Mapping[tuple[str, _Kind], _Run], restarts: Mapping, together: Collection,
-    workloads: Mapping[str, Pods],
+    plans: Mapping[str, ServicePlan], earlier: Mapping[tuple[str, _Kind], _Run], restarts: Mapping[str, float],
+    together: Collection[str], workloads: Mapping[str, Pods],
 ) -> tuple[dict[str, _Times], list[str]]:  # fmt: skip
     """The times of each service of which something is known, as if alone; and what is assumed of workloads."""
-    kinds = {name: _Kind.of(plan, _ENDS[plan["todo"]]) for name, plan in plans.items()}
+    kinds = {name: _Kind.of(plan, _ENDS[plan.todo]) for name, plan in plans.items()}
     measured = _by_rehearsal(plans, together)
     for name, plan in plans.items():
-        if (last := earlier.get((name, kinds[name]))) and last.nodes == len(plan.get("up", ())):
+        if (last := earlier.get((name, kinds[name]))) and last.nodes == len(plan.up):
             measured[name] = last.times
     known = {**_by_restart(plans, restarts, together), **measured}
     others = [(kind, run.times) for (name, kind), run in earlier.items() if name not in plans]
@@ -151,57 +157,55 @@ def _assumed(name: str, pods: Pods, knows_start: bool) -> str:
     return " ".join([f"{name} was never timed.", *said])
 
 
-def seconds_of(steps: Iterable[dict]) -> float:
+def seconds_of(steps: Iterable[Mapping[str, Any]]) -> float:
     """The seconds from the first of a report's ``steps`` to the last."""
     began, ended = _span(steps)
     return (ended - began).total_seconds()
 
 
-def _span(steps: Iterable[dict]) -> tuple[datetime, datetime]:
+def _span(steps: Iterable[Mapping[str, Any]]) -> tuple[datetime, datetime]:
     moments = [datetime.fromisoformat(step[key]) for step in steps for key in ("began", "ended")]
     return min(moments), max(moments)
 
 
-def format_duration(seconds: float) -> str:
-    return f"{seconds:.0f} s" if seconds < 120 else f"{seconds / 60:.0f} min"
-
-
-def _by_restart(plans: dict, restarts: Mapping, together: Collection) -> dict:
+def _by_restart(
+    plans: Mapping[str, ServicePlan], restarts: Mapping[str, float], together: Collection[str]
+) -> dict[str, _Times]:
     """Where one node starts before the others, a service with several nodes waits for two restarts."""
     times = {}
     for name in filter(restarts.get, plans):
-        nodes = len(plans[name]["nodes"])
+        nodes = len(plans[name].nodes)
         starts, further = 1 if name in together else min(nodes, 2), max(0, nodes - _NODES_IN_ADDED)
         added = _Times(*(fixed + further * each for fixed, each in zip(_ADDED, _ADDED_BY_A_NODE)))
         times[name] = _Times(round(restarts[name] + added.outage, 1), restarts[name] * starts + added.whole)
     return times
 
 
-def _by_rehearsal(plans: dict, together: Collection) -> dict:
+def _by_rehearsal(plans: Mapping[str, ServicePlan], together: Collection[str]) -> dict[str, _Times]:
     """A rehearsal has measured a restart. One that stopped all nodes together has measured the outage too."""
-    last = {name: one for name, plan in plans.items() if plan["todo"] == MIGRATE and (one := plan.get("rehearsed"))}
+    last = {name: one for name, plan in plans.items() if plan.todo == MIGRATE and (one := plan.rehearsed)}
     times = _by_restart(plans, {name: one["restart_seconds"] for name, one in last.items()}, together)
     return {name: own._replace(outage=last[name]["outage_seconds"] or own.outage) for name, own in times.items()}
 
 
-def _earlier(reports: Iterable[dict]) -> dict[tuple[str, _Kind], _Run]:
+def _earlier(reports: Iterable[JsonDocument]) -> dict[tuple[str, _Kind], _Run]:
     """The latest run of each service and kind that went without a fault. Reports come oldest first."""
     known = {}
     for report in reports:
         at_once = _at_once(report["services"])
         for name, service in report["services"].items():
-            end = service["end"]
+            plan, end = ServicePlan.of(service), service["end"]
             # The outage of a resumed run includes the time for which nobody ran it.
-            if service.get("resuming") or end["outcome"] not in _ENDS.values() or end["outage_seconds"] is None:
+            if plan.resuming or end["outcome"] not in _ENDS.values() or end["outage_seconds"] is None:
                 continue
             if not any(one["came"] in (journal.REFUSED, journal.UNKNOWN) for one in end.get("effects", ())):
                 measured = _Times(round(end["outage_seconds"], 1), seconds_of(end["steps"]))
-                run = _Run(len(service.get("up", ())), _alone(measured, at_once[name]))
-                known[name, _Kind.of(service, end["outcome"])] = run
+                run = _Run(len(plan.up), _alone(measured, at_once[name]))
+                known[name, _Kind.of(plan, end["outcome"])] = run
     return known
 
 
-def _at_once(services: dict) -> dict:
+def _at_once(services: Mapping[str, Any]) -> dict[str, int]:
     """For each of a report's ``services`` that took steps: how many were on their way when it was half way."""
     spans = {name: _span(steps) for name, service in services.items() if (steps := service["end"].get("steps"))}
     beginnings, ends = (sorted(span[side] for span in spans.values()) for side in (0, 1))
@@ -234,7 +238,7 @@ def _wave_seconds(services: Iterable[float], at_once: int) -> float:
     return max(free)
 
 
-def _lines(outages: dict, run: float, now: datetime) -> list:
+def _lines(outages: Mapping[str, float], run: float, now: datetime) -> list[str]:
     longest_first = sorted(outages, key=outages.__getitem__, reverse=True)
     alike = grouped((format_duration(outages[name]), name) for name in longest_first)
     end = now + timedelta(seconds=run)

@@ -6,38 +6,36 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
-from typing import Any
 
 from ...printable import printable
 from ..course import MIGRATE, MOVES, REFUSED
+from ..grouping import grouped
+from ..nodes import FleetNode
+from ..service_plan import FleetPlan, PlanResult, RunPlan, service_plans
 from .table import table
 
 
-def shown_table(plan: Mapping[str, Any]) -> list[str]:
+def shown_table(plan: FleetPlan, is_way_out: bool = False) -> list[str]:
     """The plan's table. If the fleet as a whole is refused, no service would move."""
     if not plan["refusals"]:
         return list(plan["table"])
-    services = {
-        name: {**one, "todo": REFUSED} if one["todo"] in MOVES else one for name, one in plan["services"].items()
-    }
+    services = service_plans(plan["services"])
+    services.update({name: one._replace(todo=REFUSED) for name, one in services.items() if one.todo in MOVES})
     rows = len(services) + 1
-    return [*map(printable, table(services)[:rows]), *plan["table"][rows:]]
+    return [*map(printable, table(services, is_way_out)[:rows]), *plan["table"][rows:]]
 
 
-def hook_warnings(nodes: Sequence[Mapping], services: Mapping[str, Mapping]) -> list[str]:
+def hook_warnings(nodes: Sequence[FleetNode], services: Mapping[str, PlanResult]) -> list[str]:
     """A line for each task of a hook that may fail, on the nodes of the ``services`` that would move."""
-    where = defaultdict(list)
-    for node in nodes:
-        if services.get(node["service"], {}).get("todo") in MOVES:
-            for warning in (node["look"] or {}).get("hook_warnings", []):
-                where[warning].append(node["name"])
+    moving = {name for name, plan in service_plans(services).items() if plan.todo in MOVES}
+    looks = {node["name"]: node["look"] or {} for node in nodes if node["service"] in moving}
+    where = grouped((warning, name) for name, look in looks.items() for warning in look.get("hook_warnings", []))
     return [printable(f"Warning: a hook may fail on {', '.join(names)}: {one}.") for one, names in where.items()]
 
 
 def plan_lines(
-    plan: Mapping[str, Any],
+    plan: RunPlan,
     *,
     at_once: int,
     widest: int,
@@ -48,7 +46,7 @@ def plan_lines(
     to_type: Callable[[str, str], list[str]],
 ) -> list[str]:
     """``at_once`` and ``widest`` are as in ``waves``. ``is_applied``: whether this run goes on to do what it shows."""
-    lines, services = list(plan["table"]), plan["services"]
+    lines, services = list(plan["table"]), service_plans(plan["services"])
     if at_once > 1:
         lines.append(f"Each service goes through its steps by itself, {at_once} at a time.")
     lines += [*plan["expected"]["lines"], *plan["rehearsal_lines"]]
@@ -58,13 +56,13 @@ def plan_lines(
             f" start before any is waited for. Hooks run on {forks} nodes at a time."
         )
     unverified = [] if validate_certs else ["TimeLock"]
-    unverified += [f"the store of {name}" for name, service in services.items() if service["trust"] == "off"]
+    unverified += [f"the store of {name}" for name, service in services.items() if service.trust == "off"]
     if unverified:
         lines.append(
             f"Warning: certificates are not verified of {', '.join(unverified)} (timelock_validate_certs, and"
             " validate_certs of a store): whoever answers there is believed."
         )
-    if not (is_applied or plan["refused"]) and any(service["todo"] == MIGRATE for service in services.values()):
+    if not (is_applied or plan["refused"]) and any(service.todo == MIGRATE for service in services.values()):
         lines += to_type("migrate.yml", "To migrate")
     if with_diff:
         lines += plan["diff_lines"]

@@ -10,13 +10,14 @@ from typing import Any, Callable, Mapping, NamedTuple, Optional
 
 from ...bound import ACTIVE, INVALIDATED
 from ...printable import printable
+from ...stores.record import FlatRecord
 from ..checks.node_checks import DOWN
 from ..course import NEW, RENAME, REVERSE
 from ..grouping import group_by_text
 from ..next_command import NUMBER, Next
 from ..node_state import DOWN as IS_DOWN, IN_PART, NOT_SERVING, availability, states_of
 from ..nodes import EMBEDDED_MODES
-from ..service_plan import ServicePlan, service_plans
+from ..service_plan import FleetPlan, ServicePlan, service_plans
 from ..ways_out import ABORT
 from .conditions import (
     RESTARTING,
@@ -27,7 +28,7 @@ from .conditions import (
     is_only_starting,
     log_causes,
 )
-from .table import note_lines
+from .table import aligned, note_lines
 
 MUST_NOT_BE = (
     "timestamps-went-back",
@@ -78,7 +79,7 @@ def no_command(_do: str) -> str | None:
     return None
 
 
-def fleet_status(plan: dict, command_for: CommandFor = no_command) -> dict:
+def fleet_status(plan: FleetPlan, command_for: CommandFor = no_command) -> dict:
     """The status: ``lines`` of text, ``services`` by name, and ``alarming`` (service names, and codes from UNSEEN).
 
     The lines show the ``command`` to type, if ``command_for`` gives one.
@@ -95,13 +96,11 @@ def fleet_status(plan: dict, command_for: CommandFor = no_command) -> dict:
     rows = [("SERVICE", *_COLUMNS)]
     shown = {name: _shown(plans[name], now) for name, now in services.items()}
     rows += [(name, *(now[key] for key in _COLUMNS.values())) for name, now in shown.items()]
-    widths = [max(len(row[column]) for row in rows) for column in range(len(rows[0]))]
-    lines = ["  ".join(cell.ljust(width) for cell, width in zip(row, widths)).rstrip() for row in rows]
-    lines += [refusal["msg"] for refusal in plan["refusals"]]
+    lines = aligned(rows) + [refusal["msg"] for refusal in plan["refusals"]]
     for name, service in plans.items():
         lines += [f"{name}: {refusal['msg']}" for refusal in _findings(service, services[name]["do"] == WAIT)]
         lines += [f"{name}: {line}" for line in trouble(service, services[name], command_for)]
-    lines += note_lines(plan["services"])
+    lines += note_lines(plans)
     unseen = UNSEEN if not services else UNSEEN[:1]
     alarming = [code for code in unseen if code in [refusal["code"] for refusal in plan["refusals"]]]
     alarming += [name for name in services if services[name]["alarming"]]
@@ -199,7 +198,7 @@ def status_of(service: ServicePlan) -> dict:
     """
     codes = [refusal["code"] for refusal in service.findings]
     wrong = [code for code in (*MUST_NOT_BE, *VANISHED) if code in codes and _must_not_be(code, service)]
-    record = service.record or {}
+    record: FlatRecord = service.record or {}
     holder = record.get("holder")
     waits = is_only_starting(service) and not (wrong or service.resuming or service.repair)
     state, way_out = _state(service, wrong, codes), _way_out(service, wrong)
@@ -322,7 +321,7 @@ def _agree(service: ServicePlan, codes: list) -> str:
     return YES if embedded or service.fresh_timestamp is not None else f"{YES}, TimeLock {NOT_CHECKED}"
 
 
-def _last_run(record: dict, state: str) -> str:
+def _last_run(record: FlatRecord, state: str) -> str:
     run = (record.get("holder") or record.get("released") or {}).get("run_id")
     if not run:
         return BY_OTHERS if state == "migrated" else "none"

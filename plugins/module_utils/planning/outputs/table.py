@@ -6,83 +6,87 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Any
+from collections.abc import Mapping, Sequence
 
 from ...printable import printable
+from ...stores.record import Rehearsed
 from ..course import GO_BACK, MIGRATE, REFUSED
 from ..facts import OF_TIMELOCK
 from ..grouping import grouped
+from ..service_plan import ServicePlan
 from ..sessions.spare_poolers import UNNAMED
 
 
-def table(plans: dict) -> list:
-    """The plan as lines of text, one a service, then the notes in full."""
-    heads = ("SERVICE", "NAMESPACE", "STORE", "STATE", "BOUND", "TIMELOCK", "PROOFS", "WOULD")
-    rows = [heads]
+def table(plans: Mapping[str, ServicePlan], is_way_out: bool = False) -> list[str]:
+    """A line for each service, then the notes in full. Where a way out goes on with a run, its note says so."""
+    rows = [("SERVICE", "NAMESPACE", "STORE", "STATE", "BOUND", "TIMELOCK", "PROOFS", "WOULD")]
     for name, plan in plans.items():
-        seen = [proof for proof in plan["proofs"].values() if proof["process"] and proof["sessions"]]
-        number = plan["bound"] if plan["bound"] is not None else plan["backup"]
-        goes_on = plan["resuming"] and plan["todo"] != REFUSED and "choice" not in plan
+        seen = [proof for proof in plan.proofs.values() if proof["process"] and proof["sessions"]]
+        number = plan.bound if plan.bound is not None else plan.backup
+        goes_on = plan.resuming and plan.todo != REFUSED and not is_way_out
         rows.append(
             (
                 name,
                 _namespace_words(plan),
-                str((plan["identity"] or {}).get("type", "?")),
-                str(plan["store"] or "?"),
+                plan.identity.get("type", "?"),
+                str(plan.store or "?"),
                 "?" if number is None else str(number),
                 _timelock_words(plan),
-                f"{len(seen)}/{len(plan['nodes'])} nodes",
-                plan["todo"] + (" (resume)" if goes_on else ""),
+                f"{len(seen)}/{len(plan.nodes)} nodes",
+                plan.todo + (" (resume)" if goes_on else ""),
             )
         )
-    widths = [max(len(row[column]) for row in rows) for column in range(len(heads))]
-    lines = ["  ".join(cell.ljust(width) for cell, width in zip(row, widths)).rstrip() for row in rows]
-    return [*lines, *note_lines(plans)]
+    return [*aligned(rows), *note_lines(plans)]
 
 
-def _namespace_words(plan: dict) -> str:
-    name = str(plan["namespace"] or "?")
-    if plan["renamed_from"] and plan["todo"] == GO_BACK:
-        return plan["renamed_from"]
-    return f"{plan['renamed_from']} -> {name}" if plan["renamed_from"] else name
+def aligned(rows: Sequence[Sequence[str]]) -> list[str]:
+    """The ``rows`` as lines, with each column as wide as its widest cell."""
+    widths = [max(map(len, column)) for column in zip(*rows)]
+    return ["  ".join(cell.ljust(width) for cell, width in zip(row, widths)).rstrip() for row in rows]
 
 
-def _timelock_words(plan: dict) -> str:
+def _namespace_words(plan: ServicePlan) -> str:
+    name = str(plan.namespace or "?")
+    if plan.renamed_from and plan.todo == GO_BACK:
+        return plan.renamed_from
+    return f"{plan.renamed_from} -> {name}" if plan.renamed_from else name
+
+
+def _timelock_words(plan: ServicePlan) -> str:
     """If the namespace's counter was not queried, refusals that depend on it only come later."""
-    if not plan["namespace"] and plan["timelock"] == "free":
+    if not plan.namespace and plan.timelock == "free":
         return "?"
-    asked = plan["fresh_timestamp"] is not None or plan["timelock"] == "unusable"
-    return plan["timelock"] if asked else f"{plan['timelock']}, not asked"
+    asked = plan.fresh_timestamp is not None or plan.timelock == "unusable"
+    return plan.timelock if asked else f"{plan.timelock}, not asked"
 
 
-def note_lines(services: Mapping) -> list:
+def note_lines(services: Mapping[str, ServicePlan]) -> list[str]:
     """The notes on each service, as lines of text. Those that are true of all appear only once."""
-    notes = [(name, note) for name, service in services.items() for note in service["notes"]]
+    notes = [(name, note) for name, service in services.items() for note in service.notes]
     of_timelock = dict.fromkeys(note for _name, note in notes if note.startswith(OF_TIMELOCK) or note == UNNAMED)
     return [f"{name}: note: {note}" for name, note in notes if note not in of_timelock] + list(of_timelock)
 
 
-def alike(diffs: dict) -> list:
+def alike(diffs: Mapping[str, str]) -> list[tuple[list[str], str]]:
     """(nodes, diff) pairs that group the nodes with equal ``diffs``. Nodes without a diff are left out."""
     found = grouped((text, node) for node, text in diffs.items() if text)
     return [(nodes, text) for text, nodes in found.items()]
 
 
-def diff_lines(plans: dict) -> list:
+def diff_lines(plans: Mapping[str, ServicePlan]) -> list[str]:
     """The diffs of all services as lines of text, each headed by the names of its nodes."""
-    changes = [change for plan in plans.values() for change in alike(plan["diffs"])]
+    changes = [change for plan in plans.values() for change in alike(plan.diffs)]
     return [printable(line) for nodes, text in changes for line in (f"{', '.join(nodes)}:", *text.splitlines())]
 
 
-def rehearsal_lines(plans: Mapping[str, Mapping[str, Any]]) -> list[str]:
+def rehearsal_lines(plans: Mapping[str, ServicePlan]) -> list[str]:
     """Whether and when each service that is to be migrated was rehearsed."""
-    last = {name: plan["rehearsed"] for name, plan in plans.items() if plan["todo"] == MIGRATE and not plan["resuming"]}
+    last = {name: plan.rehearsed for name, plan in plans.items() if plan.todo == MIGRATE and not plan.resuming}
     said = [f"{name}: rehearsed at {one['at']}, {_how(one)}." for name, one in last.items() if one]
     never = [name for name, one in last.items() if not one]
     return said + ([f"Not rehearsed: {', '.join(never)}. rehearse.yml does that."] if never else [])
 
 
-def _how(rehearsed: Mapping[str, Any]) -> str:
+def _how(rehearsed: Rehearsed) -> str:
     outage = rehearsed["outage_seconds"]
     return "one node at a time" if outage is None else f"with an outage of {outage} s"

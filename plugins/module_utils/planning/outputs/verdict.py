@@ -30,7 +30,7 @@ from ..course import (
     WAS_PUT_BACK,
 )
 from ..node_state import UNKNOWN, availability, states_of
-from ..service_plan import ServicePlan, service_plans
+from ..service_plan import PlanResult, RunPlan, ServicePlan, service_plans
 from .conditions import describe_service, shortened
 from .downtime import downtime
 from .failed_services import Failed, ToType, commands_of, last_screen, lines_of, plain_command_lines
@@ -98,7 +98,7 @@ def _has_ended_well(voice: dict) -> bool:
     return "timelock_failure" not in voice and bool(released.get("epoch")) and not released.get("failed")
 
 
-Reading = Mapping[str, Optional[dict]]
+Reading = Mapping[str, Optional[PlanResult]]
 """The services at the end of a run: plans by name as status.yml makes them, or None where that has failed."""
 
 
@@ -110,7 +110,7 @@ class Terminal(NamedTuple):
     to_type: ToType = plain_command_lines
 
 
-def to_read_again(plan: dict) -> list[str]:
+def to_read_again(plan: RunPlan) -> list[str]:
     """The services whose state the verdict tells. It says nothing of the nodes of one that was up and left alone."""
     services = {} if plan["refused"] else service_plans(plan["services"])
     moving = [name for name, service in services.items() if service.todo in MOVES]
@@ -119,7 +119,7 @@ def to_read_again(plan: dict) -> list[str]:
 
 
 def verdict(
-    plan: dict, voices: dict, times: dict, check_mode: bool, reading: Reading | None = None,
+    plan: RunPlan, voices: dict, times: dict, check_mode: bool, reading: Reading | None = None,
     terminal: Terminal | None = None,
 ) -> dict:  # fmt: skip
     """The end of a run: ``services`` by name, ``lines`` for a person, ``not_migrated`` (names).
@@ -235,7 +235,9 @@ _NOT_FOR_THIS_SERVICE = ("reverse-not-migrated", "rename-not-migrated", "reverse
 """The codes with which a playbook refuses a service however often it is run."""
 
 
-def _failed(plan: dict, service: ServicePlan, end: dict, voice: dict, now: ServicePlan | None, playbook: str) -> Failed:
+def _failed(
+    plan: RunPlan, service: ServicePlan, end: dict, voice: dict, now: ServicePlan | None, playbook: str
+) -> Failed:
     """What the last screen says of a service that has not gone its way."""
     goal, refusals = TO_BE.get(service.todo, MIGRATED), [*service.refusals, *plan["refusals"]]
     if end["outcome"] == REFUSED:

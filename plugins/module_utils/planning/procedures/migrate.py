@@ -79,7 +79,7 @@ def _todo(service: Service) -> str:
     return NOTHING if service.done else MIGRATE
 
 
-def _to_stop(service: Service) -> list:
+def _to_stop(service: Service) -> list[str]:
     """All nodes except those that an unfinished run, or the service's own client, has put on TimeLock.
 
     While the backup is misplaced, nodes cannot be on TimeLock, and may be trying to start. A node whose automated

@@ -15,7 +15,7 @@ from ...refusal import Refusal
 from ..checks import store_checks
 from ..checks.record_checks import check_no_other_procedure
 from ..course import NEW, NOTHING, Course
-from ..facts import Service
+from ..facts import Findings, Service
 from ..nodes import EMBEDDED_MODES
 from . import migrate
 
@@ -31,7 +31,7 @@ def course(service: Service) -> Course:
     return replace(common, todo=NOTHING if service.all_on_timelock else NEW)
 
 
-def check_never_used(service: Service, _course: Course) -> list:
+def check_never_used(service: Service, _course: Course) -> Findings:
     """A refusal if the store or a running node shows that the service is not new."""
     if service.state is None:
         return []

@@ -12,7 +12,7 @@ from ...refusal import Refusal
 from ..checks import fence
 from ..checks.first_start import has_served
 from ..course import MIGRATE, NEW_LIST, RENAME, REVERSE, Course
-from ..facts import Service
+from ..facts import Findings, Service
 from ..nodes import HELD, TIMELOCK
 from . import migrate, rename, rollback, server_list
 from .rehearsal import OF_TIMELOCK
@@ -24,10 +24,11 @@ def course(service: Service) -> Course:
     """The held nodes are proved gone. No node that serves is stopped."""
     direction = service.request.direction
     held = tuple(node.name for node in service.nodes if node.mode == HELD)
-    return replace(_BEGUN[direction].course(service), todo=direction, stop=held, watched=(), turns=())
+    begun: Course = _BEGUN[direction].course(service)
+    return replace(begun, todo=direction, stop=held, watched=(), turns=())
 
 
-def check_as_begun(service: Service, planned: Course) -> list[Refusal | str]:
+def check_as_begun(service: Service, planned: Course) -> Findings:
     """What the unfinished procedure would find, except in its way forward."""
     checks = [check for check in _BEGUN[service.request.direction].CHECKS if check not in OF_TIMELOCK]
     checks = [fence.lets_the_old_login_in if one is fence.shuts_out_the_old_login else one for one in checks]

@@ -12,8 +12,8 @@ from ...bound import ACTIVE
 from ...client_config.reading import LEADER
 from ...refusal import Refusal
 from ..checks import reach_checks, timelock_checks
-from ..course import LEFT_ALONE, MIGRATE, ROLLING, WAS_PUT_BACK, Course, in_turns
-from ..facts import Service
+from ..course import LEFT_ALONE, MIGRATE, ROLLING, Course, in_turns
+from ..facts import Findings, Service
 from . import migrate
 
 
@@ -34,14 +34,14 @@ def course(service: Service) -> Course:
 def _left_down(service: Service) -> list[str]:
     """The nodes that a rehearsal could not put back, if it could the others. These are not restarted for them."""
     record, down = service.record, [node.name for node in service.nodes if not node.serves]
-    has_ended = record.unfinished and record.get("rehearsal") and str(record.get("outcome")).startswith(WAS_PUT_BACK)
+    has_ended = record.unfinished and record.rehearsal and record.was_put_back
     return down if has_ended and len(down) < len(service.nodes) else []
 
 
 def _is_beyond(service: Service) -> bool:
     """Whether an unfinished run has gone further than this rehearsal would put back."""
     record = service.record
-    all_stopped = record.unfinished and record.get("rehearsal") != ROLLING
+    all_stopped = record.unfinished and record.rehearsal != ROLLING
     if service.request.rehearsal == ROLLING and all_stopped:
         return True
     return service.state != ACTIVE or bool(service.on_timelock) or record.client_may_migrate
@@ -84,7 +84,7 @@ OF_TIMELOCK = (
 )
 
 
-def check_as_migration(service: Service, planned: Course) -> list[Refusal | str]:
+def check_as_migration(service: Service, planned: Course) -> Findings:
     """What a migration would find. Nodes that an unfinished run has stopped start again whatever TimeLock does."""
     checks = [check for check in migrate.CHECKS if not (service.record.unfinished and check in OF_TIMELOCK)]
     return [finding for check in checks for finding in check(service, planned)]

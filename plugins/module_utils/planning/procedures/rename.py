@@ -17,7 +17,6 @@ from ..checks import (
     timelock_checks,
     wall_clock_checks,
 )
-from ..checks.timelock_checks import OWN_NAMESPACES
 from ..course import NOTHING, RENAME, Course
 from ..facts import Service
 from ..nodes import TIMELOCK
@@ -40,7 +39,7 @@ def wrong_request(target: str | None, playing: list) -> Refusal | None:
 def former(service: Service) -> str | None:
     """The namespace that the service leaves; None where it has left it."""
     if service.record.began == RENAME:
-        return service.renaming_to if service.is_to_be_renamed_back else service.record.get("renamed_from")
+        return service.renaming_to if service.is_to_be_renamed_back else service.record.document.get("renamed_from")
     return next((node.namespace for node in service.read if node.namespace != service.request.rename_to), None)
 
 
@@ -139,7 +138,7 @@ def _unusable(service: Service) -> Refusal | None:
     if leaving and leaving not in listed:
         found = f"TimeLock has no namespace {leaving}, so it cannot tell the last timestamp that it issued there."
         return Refusal("timelock-behind-backup", found, record_checks.advice_after_lost_rename(service))
-    own = target in [service.record.get(key) for key in OWN_NAMESPACES] and service.same_cluster
+    own = target in service.record.namespaces and service.same_cluster
     wrong = timelock_checks.check_timelock_above_store(service)
     if wrong or target not in listed or own or service.request.adopt_namespace:
         return wrong

@@ -50,7 +50,7 @@ def course(service: Service) -> Course:
     held = [node.name for node in service.nodes if going_on and node.mode == HELD]
     resuming, lost = service.record.unfinished, service.request.timelock_is_lost
     # The start of these nodes on TimeLock may hang. The probes saw them before the unfinished run stopped them.
-    seen = service.record.get("sessions_seen", []) if resuming else []
+    seen = service.record.document.get("sessions_seen", []) if resuming else []
     return Course(
         todo=NOTHING if is_back(service) else REVERSE,
         stop=tuple(service.names if all_stop else held),
@@ -78,7 +78,7 @@ def _to_stay_held(service: Service) -> dict[str, Refusal]:
 
 def is_back(service: Service) -> bool:
     """Whether an earlier run has taken the service back, and it still uses embedded timestamps."""
-    ended = service.record.get("outcome") == REVERSED and not service.record.unfinished
+    ended = service.record.document.get("outcome") == REVERSED and not service.record.unfinished
     return ended and service.state == ACTIVE and not service.on_timelock
 
 
@@ -88,7 +88,7 @@ def _on_record(service: Service) -> str | None:
     It is valid only if no node is configured for TimeLock, since such a node could have got higher timestamps.
     """
     embedded = service.record.began == REVERSE and len(service.embedded) == len(service.nodes)
-    return service.record.get("highest_issued") if embedded else None
+    return service.record.document.get("highest_issued") if embedded else None
 
 
 def proved_highest(service: Service) -> str | None:
@@ -97,7 +97,7 @@ def proved_highest(service: Service) -> str | None:
     An unfinished way back may have proved the number already.
     """
     named, before = service.request.highest_issued, _on_record(service)
-    if before and service.record.get("highest_proved") and named in ("", before):
+    if before and service.record.document.get("highest_proved") and named in ("", before):
         return before
     highest = highest_known(service) if named == "" else None
     return None if highest is None else str(highest + 1)
@@ -174,7 +174,7 @@ def _can_tell(service: Service) -> list:
     """A refusal if TimeLock cannot give the timestamp to continue from."""
     namespace = service.namespace
     if service.record.unfinished and not service.same_cluster:
-        servers = ", ".join(service.record.get("servers") or ["no server"])
+        servers = ", ".join(service.record.document.get("servers") or ["no server"])
         return [
             Refusal(
                 "config-other-timelock",
@@ -184,13 +184,13 @@ def _can_tell(service: Service) -> list:
     if namespace not in service.timelock.namespaces:
         found = f"TimeLock has no namespace {namespace}, so it cannot tell the last timestamp that it issued there."
         return [Refusal("reverse-timelock-lost", found)]
-    named = service.record.get("highest_issued") if service.record.began == REVERSE else None
+    named = service.record.document.get("highest_issued") if service.record.began == REVERSE else None
     fresh = service.fresh_timestamp
     if (
         named
         and fresh is not None
         and fresh <= int(named)
-        and not (service.live or service.record.get("highest_proved"))
+        and not (service.live or service.record.document.get("highest_proved"))
     ):
         found = f"TimeLock is back with the timestamp {fresh}, but timelock_highest_issued was {named}."
         return [Refusal("reverse-timelock-lost", found, _BRING_IT_ABOVE)]
@@ -222,7 +222,7 @@ def _number(service: Service) -> list:
     if problem:
         return [Refusal("bound-out-of-range", problem)]
     store = service.store
-    known = issued(store["backup"], store["corroboration"], dict(service.record.document))
+    known = issued(store["backup"], store["corroboration"], service.record.document)
     known.append(("the bound", store["bound"] or 0))
     above = [f"{source} is {value}" for source, value in known if value >= number]
     if above and not service.live:

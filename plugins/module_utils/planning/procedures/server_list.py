@@ -34,16 +34,16 @@ def course(service: Service) -> Course:
     return Course(todo=todo, stop=tuple(stop), watched=(), changes_store=False, held=True, down=True, turns=turns)
 
 
-def _differ(used: list, named: list) -> bool:
+def _differ(used: list[str], named: list[str]) -> bool:
     return in_order(used) != in_order(named)
 
 
-def check_configurations(service: Service, _course: Course) -> list:
+def check_configurations(service: Service, _course: Course) -> list[Refusal]:
     """Refusals where the nodes' configurations differ in more than their servers."""
     return configuration_checks.differences(service.read, ("timelock_servers",))
 
 
-def check_on_timelock(service: Service, _course: Course) -> list:
+def check_on_timelock(service: Service, _course: Course) -> list[Refusal]:
     """A refusal unless the service and all its nodes are on TimeLock, and no run of another playbook is unfinished."""
     if service.state is None or not service.whole:
         return []
@@ -57,7 +57,7 @@ def check_on_timelock(service: Service, _course: Course) -> list:
     return []
 
 
-def check_same_cluster(service: Service, _course: Course) -> list:
+def check_same_cluster(service: Service, _course: Course) -> list[Refusal]:
     """Refusals for nodes that share no server with the new list, so the cluster cannot be proved the same."""
     strange = [
         (node, used)

@@ -6,19 +6,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-
 from ...addresses import AddressSet, split
-from ...client_config.service_route import DRIVERS_NAME
 from ...refusal import Refusal
 from ...stores.clients.messages import AWAIT_THE_LOCK, advice, describe_lock_holders, ignore_entries, named_like_nodes
 from ...stores.clients.poolers import without_spare_poolers
 from ...stores.clients.sessions import STORE
-from ...stores.session_names import describe_sessions
+from ...stores.session_names import LockHolder, Session, SessionName, describe_sessions
 from ..course import MIGRATE, MOVES, RENAME, REVERSE, Course
 from ..facts import Service
 from ..nodes import Node
-from .route import connections, is_newer, local_ends_of
+from ..service_plan import InTheWay
+from ..store_look import will_be_fenced
+from .route import application_of, connections, end_of, is_newer, local_ends_of, not_among
 
 _MOST_SHOWN = 5
 
@@ -29,6 +28,11 @@ def is_postgres(service: Service) -> bool:
     return view["kind"] == STORE or "pooler" in view
 
 
+def at_the_database(service: Service) -> list[Session]:
+    """The sessions that PostgreSQL itself lists, and not the host of a pooler."""
+    return [one for one in service.store["sessions"] if "at" not in one]
+
+
 def check_no_node_is_ignored(service: Service) -> Refusal | None:
     """A refusal for entries of timelock_ignore_sessions that match the nodes' own sessions.
 
@@ -36,14 +40,13 @@ def check_no_node_is_ignored(service: Service) -> Refusal | None:
     """
     if not is_postgres(service):
         return None
-    told = {_end(one) for one in service.store["sessions"] if "at" not in one}
-    hidden = [node for node in service.nodes if not local_ends_of(node) & told]
-    ends = set().union(*map(local_ends_of, hidden))
-    theirs = [one for one in service.store.get("ignored", []) if _end(one) in ends]
+    hidden = not_among(at_the_database(service), service.nodes)
+    ends = local_ends_of(*hidden)
+    theirs: list[SessionName] = [one for one in service.store.get("ignored", []) if end_of(one) in ends]
     names = _names(service)
     if not any(map(connections, hidden)):
         # Nodes that are down hide nothing. Only their configuration says what they called themselves.
-        own = {(node.config.get("way") or {}).get("application", DRIVERS_NAME) for node in hidden}
+        own = set(map(application_of, hidden))
         names = [name for name in names if name["application"] in own]
     if hidden:
         theirs += named_like_nodes(service.store.get("ignore", []), names)
@@ -57,16 +60,16 @@ def check_no_node_is_ignored(service: Service) -> Refusal | None:
     return Refusal("probe-blind", f"{found}, so that a forgotten node would be ignored too.", do)
 
 
-def blocking_sessions(service: Service, course: Course) -> dict:
+def blocking_sessions(service: Service, course: Course) -> InTheWay:
     """The ``sessions`` and ``locks`` that will end the run in its outage unless they go, and that it cannot end."""
     hooked = any(node.facts.get("has_stop_hook") for node in service.nodes)
     if hooked or course.turns or not _goes_down(service, course):
         return {"sessions": [], "locks": []}
-    found = {"sessions": _others(service, course), "locks": _locks(service, course)}
+    found: InTheWay = {"sessions": _others(service, course), "locks": _locks(service, course)}
     return {what: [one for one in ones if not _may_be_ended(service, one)] for what, ones in found.items()}
 
 
-def note_other_sessions(service: Service, course: Course) -> list:
+def note_other_sessions(service: Service, course: Course) -> list[str]:
     """Notes on sessions and locks of others. They may be gone by the service's turn, so the plan does not refuse."""
     if not _goes_down(service, course):
         return []
@@ -86,7 +89,7 @@ def note_other_sessions(service: Service, course: Course) -> list:
     return found
 
 
-def note_ignored_sessions(service: Service, course: Course) -> list:
+def note_ignored_sessions(service: Service, course: Course) -> list[str]:
     """Notes on all that the inventory takes out of the proof that no client is left."""
     if course.todo not in MOVES:
         return []
@@ -110,18 +113,14 @@ def _goes_down(service: Service, course: Course) -> bool:
     return stops and service.whole and "sessions" in service.store and is_postgres(service)
 
 
-def _names(service: Service) -> list:
+def _names(service: Service) -> list[SessionName]:
     """The names of the nodes' sessions: as the store shows them, and as their configuration has them."""
-    ends = set().union(*map(local_ends_of, service.nodes))
-    shown = [one for one in service.store["sessions"] if _end(one) in ends and one["user"] and one["application"]]
+    ends = local_ends_of(*service.nodes)
+    shown = [one for one in service.store["sessions"] if end_of(one) in ends and one["user"] and one["application"]]
     return [*service.store["view"].get("names", []), *shown]
 
 
-def _end(session: Mapping) -> tuple:
-    return session["address"], session["port"]
-
-
-def _others(service: Service, course: Course) -> list:
+def _others(service: Service, course: Course) -> list[Session]:
     """The sessions that are of no node. They do not count if nodes that an earlier run has started stay up."""
     if len(course.stop) < len(service.nodes):
         return []
@@ -129,8 +128,7 @@ def _others(service: Service, course: Course) -> list:
     known = AddressSet([*service.request.known_clients, *sum(service.request.other_clients.values(), [])])
     sessions = [one for one in service.store["sessions"] if "at" not in one or one["address"] not in known]
     others = [one for one in sessions if not any(_may_be_of(node, one, service) for node in nodes)]
-    told = {_end(one) for one in service.store["sessions"]}
-    hidden = [node for node in nodes if not local_ends_of(node) & told]
+    hidden = not_among(service.store["sessions"], nodes)
     if not hidden:
         return others
     logins = {name["user"] for name in _names(service)}
@@ -140,42 +138,42 @@ def _others(service: Service, course: Course) -> list:
         # Nobody can tell which of these are a pooler's.
         return [one for one in others if one not in theirs and (one["application"] or one["user"] not in logins)]
     old = [one for one in theirs if not any(is_newer(one, node, service.store) for node in hidden)]
-    old.sort(key=lambda one: one["seconds"] or 0, reverse=True)
+    old.sort(key=lambda one: one["seconds"] or 0.0, reverse=True)
     return [one for one in others if one not in theirs] + old[sum(len(connections(node)) for node in hidden) :]
 
 
-def _may_be_of(node: Node, session: Mapping, service: Service) -> bool:
+def _may_be_of(node: Node, session: Session, service: Service) -> bool:
     """Whether ``session`` is the node's, or may be one that the node has opened since the probe of it."""
     ends = local_ends_of(node)
-    if _end(session) in ends or session["address"] not in {address for address, _port in ends}:
-        return _end(session) in ends
+    if end_of(session) in ends or session["address"] not in {address for address, _port in ends}:
+        return end_of(session) in ends
     if "at" in session:
         return not any(split(end)[1] == split(session["at"])[1] for end in node.process.connected_others)
     return is_newer(session, node, service.store)
 
 
-def _locks(service: Service, course: Course) -> list:
+def _locks(service: Service, course: Course) -> list[LockHolder]:
     """The locks of others on the timestamp table, where the run changes that table. Ignored sessions count too."""
     locks = service.store.get("server", {}).get("locks", []) if course.todo != RENAME else []
     theirs = named_like_nodes(locks, _names(service))
     return [one for one in locks if one not in theirs and not _is_fenced(service, one)]
 
 
-def _is_fenced(service: Service, session: Mapping) -> bool:
-    fence = service.store.get("fence") or {}
-    return service.request.direction == MIGRATE and bool(fence.get("new")) and session["user"] == fence["old"]
+def _is_fenced(service: Service, session: SessionName) -> bool:
+    store = service.store
+    return will_be_fenced(store, service.request.direction) and session["user"] == store["fence"]["old"]
 
 
-def _may_be_ended(service: Service, session: Mapping) -> bool:
+def _may_be_ended(service: Service, session: Session | LockHolder) -> bool:
     """Whether the fence ends ``session``, or it may be that of a unit which stops along with a node."""
     along = [node for node in service.nodes if node.probe.get("stops_along")]
-    addresses = {address for node in along for address, _port in local_ends_of(node)}
+    addresses = {address for address, _port in local_ends_of(*along)}
     # Behind a proxy every session has the proxy's address.
     anywhere = not session["address"] or ("at" not in session and bool(service.store.get("shown")))
     return _is_fenced(service, session) or (bool(along) and (anywhere or session["address"] in addresses))
 
 
-def _described(session: Mapping) -> str:
+def _described(session: Session) -> str:
     if "at" in session:
         return f"a client of the pooler at {session['at']} from {session['address']} port {session['port']}"
     port = "" if session["port"] in (None, -1) else f" port {session['port']}"

@@ -9,33 +9,38 @@ A session that is taken for a pod's, and is not, outlasts the pods. The check af
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
-from typing import Any
 
 from ...addresses import joined, spelled
+from ...look import Ends
 from ...route import current_route
 from ...stores.clients.messages import named_like_nodes
 from ...stores.clients.poolers import is_loopback
+from ...stores.session_names import Session
 from ..nodes import Node
+from ..store_look import StoreLook
 
-Facts = Mapping[str, Any]
 _UNKNOWN_END = "0.0.0.0:0"
 
 
-def sockets_of_pods(store: Facts, nodes: Sequence[Node]) -> dict[str, list[Facts]]:
+def sockets_of_pods(store: StoreLook, nodes: Sequence[Node]) -> dict[str, list[Ends]]:
     """For each workload its connections to a ``store`` on PostgreSQL; none unless that shows every pod."""
     return {
-        node.name: [{"local": joined(one["address"], one["port"]), "remote": _UNKNOWN_END} for one in _of(node, store)]
+        node.name: [_connection(session) for session in _of(node, store)]
         for node in nodes
         if node.workload
     }
 
 
-def with_sockets(node: Node, store: Facts) -> Node:
+def _connection(session: Session) -> Ends:
+    return {"local": joined(session["address"], session["port"] or 0), "remote": _UNKNOWN_END}
+
+
+def with_sockets(node: Node, store: StoreLook) -> Node:
     """The ``node`` with the connections that the plan has found for it at its ``store``."""
     found = store.get("pod_sockets", {}).get(node.name)
-    return replace(node, process=replace(node.process, sockets=tuple(found))) if found else node
+    return replace(node, process=node.process._replace(sockets=found)) if found else node
 
 
 def addresses_of_pods(node: Node) -> list[set[str]]:
@@ -43,26 +48,25 @@ def addresses_of_pods(node: Node) -> list[set[str]]:
     return [set(map(spelled, addresses)) for addresses in node.workload.get("addresses", [])]
 
 
-def shows_each_pod(node: Node, sessions: Sequence[Facts]) -> bool:
+def shows_each_pod(node: Node, sessions: Sequence[Session]) -> bool:
     """Whether each pod of the workload has one of the ``sessions``, from an address of its own."""
     pods, shown = addresses_of_pods(node), {one["address"] for one in sessions}
     return bool(pods) and all(addresses & shown for addresses in pods)
 
 
-def _of(node: Node, store: Facts) -> list[Facts]:
+def _of(node: Node, store: StoreLook) -> list[Session]:
     """By the pods' addresses. Where those are translated, by name, if no pooler can lie between."""
     pods = addresses_of_pods(node)
     sessions = [one for one in store["sessions"] if one["address"] and one["port"] is not None]
     if not pods or shows_each_pod(node, sessions):
         return [one for one in sessions if any(one["address"] in addresses for addresses in pods)]
-    named: list[Facts] = list(named_like_nodes(sessions, store["view"]["names"]))
+    named: list[Session] = list(named_like_nodes(sessions, store["view"]["names"]))
     return named if len(named) >= len(pods) and _goes_straight(node, store) else []
 
 
-def _goes_straight(node: Node, store: Facts) -> bool:
+def _goes_straight(node: Node, store: StoreLook) -> bool:
     """Whether its configuration names addresses at which the collection has met the server itself."""
-    route = node.config.get("way") or {}
-    found = [(current_route().addresses_of(host) if host else []) for host in route.get("hosts", [])]
-    ends = [(address, port) for addresses, port in zip(found, route.get("ports", [])) for address in addresses]
+    found = [(current_route().addresses_of(host) if host else [], port) for host, port in node.store_servers]
+    ends = [(address, port) for addresses, port in found for address in addresses]
     is_straight = all(joined(*end) in store["server"]["straight"] and not is_loopback(end[0]) for end in ends)
-    return bool(found) and all(found) and is_straight
+    return bool(found) and all(addresses for addresses, _port in found) and is_straight

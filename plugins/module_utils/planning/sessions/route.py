@@ -13,11 +13,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
-from typing import NamedTuple
+from collections.abc import Callable, Iterable, Sequence
+from typing import NamedTuple, Optional, Tuple
 
 from ...addresses import joined, split
+from ...arguments import Kvs
 from ...client_config.service_route import DRIVERS_NAME
+from ...look import Ends
 from ...refusal import Refusal
 from ...stores.clients.messages import named_like_nodes
 from ...stores.clients.pgbouncer import Console
@@ -31,13 +33,16 @@ from ...stores.clients.poolers import (
     is_loopback,
     without_spare_poolers,
 )
-from ...stores.clients.sessions import behind, listed
-from ...stores.session_names import Session
+from ...stores.clients.sessions import SeenSessions, behind, listed
+from ...stores.session_names import Session, SessionName
 from ..course import MIGRATE
 from ..nodes import Node
 from ..on_record import OnRecord
-from ..store_look import asks_for_fence
+from ..store_look import StoreLook, asks_for_fence, will_be_fenced
 from .pods import sockets_of_pods, with_sockets
+
+End = Tuple[str, Optional[int]]
+"""The address and port of a client."""
 
 _PROGRAMS = (PGBOUNCER, "haproxy")
 """These count as poolers on any port. Another program counts on a port that the nodes' configuration names."""
@@ -58,50 +63,47 @@ class Asked(NamedTuple):
 
     direction: str
     is_lost: bool
-    kvs: Mapping
+    kvs: Kvs
     local: Sequence[str]
-    console: Callable[[Mapping, str, str], Console]
+    console: Callable[[Kvs, str, str], Console]
 
 
-def follow_nodes_to_store(store: Mapping, nodes: Sequence[Node], probes: Sequence[HostProbe], asked: Asked) -> dict:
-    """The ``sessions`` and the ``view`` of a ``store`` as the ``nodes`` reach it; nothing unless it is PostgreSQL.
-
-    ``shown`` are the nodes that the view shows, though the database has no session of their own sockets. ``through``
-    has the endpoints to which each other one connects instead of the database. ``astray`` says that a pooler shows
-    them, and is not seen to lead to this database. ``closed`` is the Refusal of a PgBouncer that could list them.
-    """
+def follow_nodes_to_store(
+    store: StoreLook, nodes: Sequence[Node], probes: Sequence[HostProbe], asked: Asked
+) -> StoreLook:
+    """The ``sessions`` and the ``view`` of a ``store`` as the ``nodes`` reach it; nothing unless it is PostgreSQL."""
     if "server" not in store:
         return {}
     names = _names(nodes, asked.kvs)
     store = {**store, "view": {**store["view"], "names": names}}
-    of_pods = {"pod_sockets": sockets_of_pods(store, nodes)}
+    of_pods: StoreLook = {"pod_sockets": sockets_of_pods(store, nodes)}
     nodes = [with_sockets(node, of_pods) for node in nodes]
-    told = {(one["address"], one["port"]) for one in store["sessions"]}
-    hidden = [node for node in nodes if node.running and node.config and not local_ends_of(node) & told]
+    hidden = not_among(store["sessions"], [node for node in nodes if node.running and node.config])
     probes = [probe for probe in probes if probe.get("pooler")]
     record = OnRecord(store.get("record") or {})
-    pooler = (
-        without_spare_poolers(record.get("pooler")) if record.unfinished and not all(map(connections, nodes)) else None
-    )
-    found: dict = {"sessions": store["sessions"], "view": store["view"], "shown": [], "astray": False}
+    shows_no_route = record.unfinished and not all(map(connections, nodes))
+    pooler = without_spare_poolers(record.document.get("pooler")) if shows_no_route else None
+    found: StoreLook = {"sessions": store["sessions"], "view": store["view"], "shown": [], "astray": False}
     if pooler:
-        found.update(_resumed(store, pooler, probes, asked), shown=[node.name for node in hidden])
+        found = {**found, **_resumed(store, pooler, probes, asked), "shown": [node.name for node in hidden]}
     elif hidden:
         found.update(_found(store, hidden, probes, asked, _is_relayed(store, nodes, hidden, asked)))
     others = [node for node in hidden if node.name not in found["shown"] and not _goes_straight(store, node, asked)]
     return {**found, **of_pods, "through": {node.name: _entries(node) for node in others if _entries(node)}}
 
 
-def _found(store: Mapping, hidden: Sequence[Node], probes: Sequence[HostProbe], asked: Asked, relayed: bool) -> dict:
+def _found(
+    store: StoreLook, hidden: Sequence[Node], probes: Sequence[HostProbe], asked: Asked, relayed: bool
+) -> StoreLook:
     """The best view of nodes that the database does not show by their own sockets."""
     names = [node.name for node in hidden]
-    if not relayed and _will_be_fenced(store, hidden, asked):
-        return {**_fenced(store, store["fence"]["new"], asked), "shown": names}
+    if not relayed and _is_left_to_the_fence(store, hidden, asked):
+        return {**store, **_fenced(store, store["fence"]["new"] or "", asked), "shown": names}
     closed = None
     try:
         by_lists = None if relayed else _by_their_lists(store, hidden, asked)
         if by_lists:
-            return {**by_lists, "shown": names}
+            return {**store, **by_lists, "shown": names}
     except Refusal as refusal:
         closed = refusal if refusal.code == "kvs-denied" else None
     poolers = _poolers(store, hidden, probes)
@@ -113,17 +115,17 @@ def _found(store: Mapping, hidden: Sequence[Node], probes: Sequence[HostProbe], 
         lost = [probe["host"] for probe in probes if probe["failed"] and _are_shared(hidden)]
         ports.update(dict.fromkeys(lost, configured_ports(hidden)))
         seen = behind({"ports": ports, "idle": []}, store, probes, [end for node in shown for end in _entries(node)])
-        return {**seen, "shown": [node.name for node in shown]}
+        return {**store, **seen, "shown": [node.name for node in shown]}
     if relayed:
         return {"shown": names}
     fence = (store.get("record") or {}).get("fence")
     if fence and asked.direction != MIGRATE and not asked.is_lost and _are_pooled(store, hidden, asked):
-        return {**_fenced(store, fence["new"], asked), "shown": names}
+        return {**store, **_fenced(store, fence["new"], asked), "shown": names}
     failed = [f"{probe['host']} could not be looked at: {probe['failed']}." for probe in probes if probe["failed"]]
     return {"astray": bool(shown), "closed": closed, "view": {**store["view"], "unseen": failed}}
 
 
-def _resumed(store: Mapping, pooler: Pooler, probes: Sequence[HostProbe], asked: Asked) -> dict:
+def _resumed(store: StoreLook, pooler: Pooler, probes: Sequence[HostProbe], asked: Asked) -> SeenSessions:
     """The view of an unfinished run. Its nodes may be down, and show their route no more."""
     seen = behind(pooler, store, probes, [])
     if pooler["idle"] and not asks_for_fence(store):
@@ -134,13 +136,12 @@ def _resumed(store: Mapping, pooler: Pooler, probes: Sequence[HostProbe], asked:
         return {**seen, "view": {**seen["view"], "unseen": [refusal.found]}}
 
 
-def _by_their_lists(store: Mapping, hidden: Sequence[Node], asked: Asked) -> dict | None:
+def _by_their_lists(store: StoreLook, hidden: Sequence[Node], asked: Asked) -> SeenSessions | None:
     """The view by the consoles at the nodes' servers, if these list the nodes, and lead to this database.
 
     Of several poolers behind one address only one answers, and lists only its share of the nodes' connections.
     """
-    routes = [_route(node) for node in hidden]
-    servers = sorted({one for route in routes for one in zip(route.get("hosts", []), route.get("ports", [])) if one[0]})
+    servers = sorted({(host, port) for node in hidden for host, port in node.store_servers if host})
     if not servers or not all(_is_reached_alike(node, asked) for node in hidden):
         return None
     named = [joined(host, port) for host, port in servers]
@@ -156,44 +157,56 @@ def _by_their_lists(store: Mapping, hidden: Sequence[Node], asked: Asked) -> dic
     return {**behind(pooler, store, [], []), **listed(consoles, store)}
 
 
-def _read(store: Mapping, servers: Sequence[str], asked: Asked) -> list[Console]:
+def _read(store: StoreLook, servers: Sequence[str], asked: Asked) -> list[Console]:
     return [asked.console(asked.kvs, server, store["identity"]["database"]) for server in servers]
 
 
-def _fenced(store: Mapping, new: str, asked: Asked) -> dict:
+def _fenced(store: StoreLook, new: str, asked: Asked) -> SeenSessions:
     """The view behind a fence. Whoever has the ``new`` login has a configuration for TimeLock."""
     return behind({"ports": {}, "idle": [{"user": new}, {"user": asked.kvs["user"], "application": ""}]}, store, [], [])
 
 
-def _names(nodes: Sequence[Node], kvs: Mapping) -> list[dict]:
+def _names(nodes: Sequence[Node], kvs: Kvs) -> list[SessionName]:
     """The ``user`` of the nodes' sessions, and how their ``application`` begins. A forgotten one may set no name."""
     users = {node.config.get("login") or kvs.get("service_user") or kvs["user"] for node in nodes if node.config}
-    applications = {DRIVERS_NAME, *(_route(node).get("application", DRIVERS_NAME) for node in nodes)}
+    applications = {DRIVERS_NAME, *map(application_of, nodes)}
     return [{"user": user, "application": name} for user in sorted(users) for name in sorted(applications)]
 
 
-def local_ends_of(node: Node) -> set[tuple[str, int]]:
-    """The local ends of a node's connections."""
-    return {split(pair["local"]) for pair in node.process.sockets}
+def end_of(session: Session) -> End:
+    return session["address"], session["port"]
 
 
-def is_newer(session: Mapping, node: Node, store: Mapping) -> bool:
+def local_ends_of(*nodes: Node) -> set[End]:
+    """The local ends of the connections of these nodes."""
+    return {split(pair["local"]) for node in nodes for pair in node.process.sockets}
+
+
+def not_among(sessions: Iterable[Session], nodes: Iterable[Node]) -> list[Node]:
+    """The ``nodes`` of whose sockets none is one of the ``sessions``."""
+    told = set(map(end_of, sessions))
+    return [node for node in nodes if not local_ends_of(node) & told]
+
+
+def is_newer(session: Session, node: Node, store: StoreLook) -> bool:
     """Whether ``session`` may have begun after the probe at ``node``: a pool opens connections at any time."""
     looked, told = node.facts.get("taken"), store.get("server", {}).get("taken")
     age = told["boot"] - looked["boot"] if looked and told and looked["boot_id"] == told["boot_id"] else _UNKNOWN_AGE
     return (session.get("seconds") or 0.0) < age
 
 
-def _route(node: Node) -> Mapping:
-    return node.config.get("way") or {}
+def application_of(node: Node) -> str:
+    """How the application name of its sessions begins."""
+    way = node.config.get("way")
+    return way.get("application", DRIVERS_NAME) if way else DRIVERS_NAME
 
 
 def configured_ports(nodes: Sequence[Node]) -> list[int]:
     """The database's ports, as the configuration of the ``nodes`` has them."""
-    return sorted({port for node in nodes for port in _route(node).get("ports", [])})
+    return sorted({port for node in nodes for _host, port in node.store_servers})
 
 
-def connections(node: Node) -> list[Mapping]:
+def connections(node: Node) -> list[Ends]:
     """The node's connections to a port of its configuration."""
     ports = configured_ports([node])
     return [pair for pair in node.process.sockets if split(pair["remote"])[1] in ports]
@@ -205,8 +218,13 @@ def _entries(node: Node) -> list[str]:
 
 def _leads_to(endpoints: Sequence[str], node: Node, asked: Asked) -> bool:
     """Whether the node has connections, all to ``endpoints`` as the collection knows them, and to the same database."""
-    entries, same = _entries(node), _route(node).get("database") in (None, asked.kvs["database"])
-    return same and _is_reached_alike(node, asked) and set(entries) <= set(endpoints)
+    way = node.config.get("way")
+    same = not way or way.get("database") in (None, asked.kvs["database"])
+    return same and _connects_only_to(endpoints, node, asked)
+
+
+def _connects_only_to(endpoints: Sequence[str], node: Node, asked: Asked) -> bool:
+    return _is_reached_alike(node, asked) and set(_entries(node)) <= set(endpoints)
 
 
 def _is_reached_alike(node: Node, asked: Asked) -> bool:
@@ -215,45 +233,45 @@ def _is_reached_alike(node: Node, asked: Asked) -> bool:
     return bool(entries) and (node.name in asked.local or not any(is_loopback(split(end)[0]) for end in entries))
 
 
-def _takes_our_route(store: Mapping, node: Node, asked: Asked) -> bool:
+def _takes_our_route(store: StoreLook, node: Node, asked: Asked) -> bool:
     return _leads_to(store["server"]["entries"], node, asked)
 
 
-def _goes_straight(store: Mapping, node: Node, asked: Asked) -> bool:
+def _goes_straight(store: StoreLook, node: Node, asked: Asked) -> bool:
     """Whether each connection of the node is a session of its own at the server, in whichever database."""
-    return _leads_to(store["server"]["straight"], node, asked._replace(kvs={"database": _route(node).get("database")}))
+    return _connects_only_to(store["server"]["straight"], node, asked)
 
 
-def _is_relayed(store: Mapping, nodes: Sequence[Node], hidden: Sequence[Node], asked: Asked) -> bool:
+def _is_relayed(store: StoreLook, nodes: Sequence[Node], hidden: Sequence[Node], asked: Asked) -> bool:
     """Whether the database shows the sessions of the ``hidden`` ones among ``nodes`` under other addresses.
 
     If these were somebody else's, they would outlast the nodes, and the probe after the stop would find them.
     """
-    ends = set().union(*map(local_ends_of, nodes))
+    ends = local_ends_of(*nodes)
     named = named_like_nodes(store["sessions"], store["view"]["names"])
-    theirs = [one for one in named if one["port"] is not None and (one["address"], one["port"]) not in ends]
+    theirs = [one for one in named if one["port"] is not None and end_of(one) not in ends]
     return len(theirs) >= len(hidden) and all(_leads_to(store["server"]["straight"], node, asked) for node in hidden)
 
 
-def _are_pooled(store: Mapping, hidden: Sequence[Node], asked: Asked) -> bool:
+def _are_pooled(store: StoreLook, hidden: Sequence[Node], asked: Asked) -> bool:
     has_sessions = bool(named_like_nodes(store["sessions"], store["view"]["names"]))
     return has_sessions or all(_takes_our_route(store, node, asked) for node in hidden)
 
 
-def _will_be_fenced(store: Mapping, hidden: Sequence[Node], asked: Asked) -> bool:
+def _is_left_to_the_fence(store: StoreLook, hidden: Sequence[Node], asked: Asked) -> bool:
     """Whether a fence is asked for, and each node has tried its new login.
 
     The fence's own checks refuse unless that login arrives in this database as itself. Then the old one does so too,
     and is shut out behind the pooler as anywhere. No pod can try a login: there the old one must have a session.
     """
-    trials = [node.facts.get("login_tried") or {} for node in hidden if not node.workload]
-    wanted = asks_for_fence(store) and asked.direction == MIGRATE
+    trials = [node.facts.get("login_tried") for node in hidden if not node.workload]
+    wanted = will_be_fenced(store, asked.direction)
     if wanted and len(trials) < len(hidden):
         wanted = any(one["user"] == store["fence"]["old"] for one in store["sessions"])
-    return wanted and all(one.get("sessions") or one.get("denied") for one in trials)
+    return wanted and all(one and (one.get("sessions") or one.get("denied")) for one in trials)
 
 
-def _poolers(store: Mapping, hidden: Sequence[Node], probes: Sequence[HostProbe]) -> list[PoolerHost]:
+def _poolers(store: StoreLook, hidden: Sequence[Node], probes: Sequence[HostProbe]) -> list[PoolerHost]:
     """The hosts of the nodes' poolers.
 
     A pooler counts if it shows a node, or has a session in the database. Its twin on another host counts too: a
@@ -279,11 +297,11 @@ def _are_shared(hidden: Sequence[Node]) -> bool:
     return any(not is_loopback(split(end)[0]) for node in hidden for end in _entries(node))
 
 
-def _holds_any(process: Listener, probe: HostProbe, sessions: Sequence[Session], store: Mapping) -> bool:
+def _holds_any(process: Listener, probe: HostProbe, sessions: Sequence[Session], store: StoreLook) -> bool:
     return any(is_held_by(process, probe, one, store["server"]) for one in sessions)
 
 
-def _has_their_session(store: Mapping, poolers: Sequence[PoolerHost]) -> bool:
+def _has_their_session(store: StoreLook, poolers: Sequence[PoolerHost]) -> bool:
     """Whether one of the ``poolers`` has a session with the nodes' login or application name: it may change either."""
     names = store["view"]["names"]
     theirs = [one for one in store["sessions"] if any(one.items() & name.items() for name in names)]
@@ -292,7 +310,7 @@ def _has_their_session(store: Mapping, poolers: Sequence[PoolerHost]) -> bool:
 
 def _shows(host: PoolerHost, node: Node) -> bool:
     """Whether the node is among the pooler's clients. In the loopback network, one equal port may be chance."""
-    clients = {(one["address"], one["port"]) for one in host.clients}
+    clients = set(map(end_of, host.clients))
     own = [split(pair["local"]) for pair in (connections(node) if configured_ports([node]) else node.process.sockets)]
     shown = [end for end in own if end in clients]
     looped = [end for end in own if is_loopback(end[0])]

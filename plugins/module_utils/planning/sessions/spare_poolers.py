@@ -11,7 +11,7 @@ that is only found on a host of the group, and that is seen to serve others, is 
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
@@ -19,16 +19,19 @@ from ...addresses import joined, split
 from ...refusal import Refusal
 from ...route import current_route
 from ...stores.clients.pgbouncer import Console
-from ...stores.clients.poolers import GROUP, PGBOUNCER, HostProbe, PoolerHost, is_loopback
-from ...stores.clients.sessions import HOSTS, behind, with_spare_lists
+from ...stores.clients.poolers import GROUP, PGBOUNCER, HostProbe, Pooler, PoolerHost, is_loopback
+from ...stores.clients.sessions import HOSTS, View, behind, with_spare_lists
 from ...stores.postgres.parameters import hosts_of
+from ...stores.session_names import Session
 from ..checks.reach_checks import NOT_CHECKED
 from ..course import MIGRATE, MOVES, Course
 from ..facts import Service
 from ..grouping import abbreviate_names
 from ..nodes import Node
-from ..store_look import asks_for_fence
-from .route import Asked, configured_ports, connections, local_ends_of
+from ..plan_file import KeptPlan, kept_service
+from ..service_plan import ServicePlan
+from ..store_look import StoreLook, will_be_fenced
+from .route import Asked, End, configured_ports, connections, end_of, local_ends_of
 
 VARIABLE = "timelock_kvs_poolers"
 UNNAMED = (
@@ -51,7 +54,7 @@ class Fleet:
 
     nodes: Sequence[Node]
     probes: Sequence[HostProbe]
-    kept: Mapping | None
+    kept: KeptPlan | None
     silent: dict[str, Refusal] = field(default_factory=dict)
 
 
@@ -66,18 +69,18 @@ class _Found(NamedTuple):
         return f"{self.host.probe['host']}:{self.host.ports[0]}"
 
     @property
-    def clients(self) -> set[tuple[str, int]]:
+    def clients(self) -> set[End]:
         return _ends(self.host.clients)
 
     @property
-    def onward(self) -> set[tuple[str, int]]:
+    def onward(self) -> set[End]:
         return {split(end) for one in self.host.processes for end in one["onward"]}
 
 
 class SparePoolers:
     """Those of one service, whose ``store`` is as route.follow_nodes_to_store has left it."""
 
-    def __init__(self, service: str, store: Mapping, nodes: Sequence[Node], fleet: Fleet, asked: Asked):
+    def __init__(self, service: str, store: StoreLook, nodes: Sequence[Node], fleet: Fleet, asked: Asked):
         self._service, self._store, self._nodes, self._fleet, self._asked = service, store, nodes, fleet, asked
         self._probes = [probe for probe in fleet.probes if probe.get("pooler")]
         self._answers: dict[str, Console | Refusal] = {}
@@ -85,12 +88,12 @@ class SparePoolers:
         self._ports: dict[str, list[int]] = {}
         self._unasked: list[str] = []
 
-    def seen(self, named: Sequence[str]) -> dict:
+    def seen(self, named: Sequence[str]) -> StoreLook:
         """What changes in the store's view and sessions by them. ``named`` are those of the variable, as host:port.
 
         The view gets the ``unasked`` ones. ``unanswered`` is the Refusal of one that gives no list.
         """
-        if "server" not in self._store or _is_fenced(self._store, self._asked.direction):
+        if "server" not in self._store or will_be_fenced(self._store, self._asked.direction):
             return {}
         self._keep()
         for host, port in hosts_of({"hosts": [one.strip() for one in named], "port": _USUAL_PORT}):
@@ -100,20 +103,20 @@ class SparePoolers:
         # A login that is not root sees no process behind the ports.
         unseen = [probe for probe in self._probes if probe["failed"] or (probe["listening"] and not probe["servers"])]
         self._unasked += [probe["host"] for probe in unseen]
-        unasked = {"unasked": sorted(set(self._unasked))} if self._unasked else {}
-        store = {**self._store, "view": {**self._store["view"], **unasked}}
+        unasked: View = {"unasked": sorted(set(self._unasked))} if self._unasked else {}
+        store: StoreLook = {**self._store, "view": {**self._store["view"], **unasked}}
         return self._with_clients(store) if self._consoles or self._ports else store
 
     def _keep(self) -> None:
         """The plan at a service's turn sees only that service and the hosts of its view, so the first one decides."""
         try:
-            view = (self._fleet.kept or {})["services"][self._service]["view"]
+            view = ServicePlan.of(kept_service(self._fleet.kept, self._service)).view
             spare = view.get("pooler", {}).get("spare", {})
             self._unasked = [str(one) for one in view.get("unasked", [])]
             self._consoles = [str(one) for one in spare.get("consoles", [])]
             self._ports = {str(host): [int(one) for one in ports] for host, ports in spare.get("ports", {}).items()}
-        except (AttributeError, KeyError, TypeError, ValueError):
-            return  # There is no such plan, or kept_plan refuses it.
+        except (AttributeError, TypeError, ValueError):
+            return  # kept_plan refuses such a plan.
 
     def _take_named(self, host: str, port: int) -> None:
         server = joined(host, port)
@@ -130,7 +133,7 @@ class SparePoolers:
         watched = {*self._store["view"].get("pooler", {}).get("ports", {}).get(name, []), *self._ports.get(name, [])}
         sessions = [*self._store["sessions"], *self._store["ignored"]]
         listed = [one for server in self._consoles for one in getattr(self._answer(server), "clients", [])]
-        shown = _ends([*sessions, *listed]).union(*map(local_ends_of, self._nodes))
+        shown = _ends([*sessions, *listed]) | local_ends_of(*self._nodes)
         if watched & set(ports) or found.server in self._consoles or found.clients & shown:
             return
         answer = self._answer(found.server) if found.server else None
@@ -157,8 +160,8 @@ class SparePoolers:
         own = {node.name for node in self._nodes}
         return [node for node in self._fleet.nodes if node.name not in own]
 
-    def _has_other_nodes(self, clients: set[tuple[str, int]]) -> bool:
-        return bool(clients) and any(local_ends_of(node) & clients for node in self._others())
+    def _has_other_nodes(self, clients: set[End]) -> bool:
+        return bool(clients and clients & local_ends_of(*self._others()))
 
     def _some_are_unread(self) -> bool:
         return not all(node.config for node in self._others())
@@ -183,24 +186,34 @@ class SparePoolers:
             raise answer
         proxies = [probe for probe in self._probes if probe["host"] in self._store["view"]["hosts"]]
         relayed = {split(end) for probe in proxies for one in probe["servers"] for end in one["onward"]}
-        theirs = relayed.union(*map(local_ends_of, self._nodes))
-        return answer._replace(clients=[one for one in answer.clients if not _ends([one]) & theirs])
+        theirs = relayed | local_ends_of(*self._nodes)
+        return answer._replace(clients=[one for one in answer.clients if end_of(one) not in theirs])
 
-    def _with_clients(self, store: dict) -> dict:
+    def _with_clients(self, store: StoreLook) -> StoreLook:
         view = store["view"]
         if self._ports:
             there = behind({"ports": self._ports, "idle": []}, store, self._probes, [])
-            both = {key: sorted({*view[key], *there["view"][key]}) for key in ("addresses", "ports", "hosts", "unseen")}
-            store, view = {**store, "sessions": there["sessions"]}, {**view, **both, "kind": HOSTS}
-        spare = {"ports": self._ports, "consoles": self._consoles}
-        pooler = {"ports": {}, "idle": [], **view.get("pooler", {}), "spare": spare}
+            store, view = {**store, "sessions": there["sessions"]}, _both(view, there["view"])
+        spare: Pooler = {"ports": self._ports, "consoles": self._consoles}
+        pooler: Pooler = {"ports": {}, "idle": [], **view.get("pooler", {}), "spare": spare}
         refusals = (one for one in map(self._answer, self._consoles) if isinstance(one, Refusal))
         store = {**store, "view": {**view, "pooler": pooler}, "unanswered": next(refusals, None)}
-        return with_spare_lists(store, self._read)
+        return {**store, **with_spare_lists(store, self._read)}
 
 
-def _ends(sessions: Sequence[Mapping]) -> set[tuple[str, int]]:
-    return {(one["address"], one["port"]) for one in sessions}
+def _both(view: View, of_hosts: View) -> View:
+    return {
+        **view,
+        "kind": HOSTS,
+        "addresses": sorted({*view["addresses"], *of_hosts["addresses"]}),
+        "ports": sorted({*view["ports"], *of_hosts["ports"]}),
+        "hosts": sorted({*view["hosts"], *of_hosts["hosts"]}),
+        "unseen": sorted({*view["unseen"], *of_hosts["unseen"]}),
+    }
+
+
+def _ends(sessions: Sequence[Session]) -> set[End]:
+    return set(map(end_of, sessions))
 
 
 def _poolers_on(probe: HostProbe) -> Iterator[_Found]:
@@ -219,13 +232,9 @@ def _console_of(probe: HostProbe, ports: Sequence[int]) -> str | None:
     return None
 
 
-def _is_fenced(store: Mapping, direction: str) -> bool:
-    return asks_for_fence(store) and direction == MIGRATE
-
-
 def note_spare_poolers(service: Service, course: Course) -> list[str]:
     """Notes on the spare poolers that are asked, and on those that nobody asks."""
-    is_fenced = _is_fenced(service.store, service.request.direction)
+    is_fenced = will_be_fenced(service.store, service.request.direction)
     if "server" not in service.store or is_fenced or not course.stop or course.todo not in MOVES:
         return []
     view = service.store["view"]

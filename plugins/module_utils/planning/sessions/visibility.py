@@ -9,68 +9,68 @@ The same probe must later prove that no client is left.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Callable, Mapping
 
 from ...addresses import AddressSet, Endpoints, split
 from ...refusal import Refusal
 from ...stores.clients.poolers import GROUP, is_loopback, ports_of, without_spare_poolers
-from ...stores.clients.sessions import HOSTS, NODES, STORE, strangers
+from ...stores.clients.sessions import HOSTS, NODES, STORE, View, strangers
 from ...stores.interface import IDLE_SESSIONS
-from ...stores.session_names import describe_sessions
+from ...stores.session_names import Session, describe_sessions
 from ..course import MIGRATE, MOVES, Course
-from ..facts import Service
+from ..facts import Findings, Service
 from ..nodes import Node
-from ..store_look import asks_for_fence
-from . import others as other_sessions, spare_poolers
-from .others import is_postgres, note_ignored_sessions
+from ..plan_file import KeptPlan, kept_service
+from ..service_plan import Seen, ServicePlan, StoreClient
+from ..store_look import Stores, asks_for_fence
+from . import spare_poolers
+from .others import at_the_database, check_no_node_is_ignored, is_postgres, note_ignored_sessions, note_other_sessions
 from .pods import addresses_of_pods, shows_each_pod
-from .route import local_ends_of
+from .route import End, end_of, not_among
 
 _LOCALHOST = ("127.0.0.1", "::1")
 """Every host has these addresses, so they identify no client."""
 
 
-def clients_of(services: Mapping, stores: Mapping, kept: Mapping | None) -> dict:
-    """The ``store``, ``keyspace`` and node ``addresses`` of each service that may share its store with others.
+def clients_of(services: Mapping[str, Sequence[Node]], stores: Stores, kept: KeptPlan | None) -> dict[str, StoreClient]:
+    """Each service that may share its store with others; none if every store tells its sessions apart itself.
 
-    ``services`` has the nodes by service. ``store`` has the store's addresses, or None if the store is unknown.
-    ``keyspace`` comes from the configuration. The ``kept`` plan may supply a service that was not inspected now. The
-    result is empty if every store tells its sessions apart itself.
+    ``services`` has the nodes by service. The ``kept`` plan may supply a service that was not inspected now.
     """
     views = {name: (stores.get(name) or {}).get("view") for name in services}
     if not any(view and view["kind"] != STORE for view in views.values()):
         return {}
-    clients = {}
+    clients: dict[str, StoreClient] = {}
     for name, nodes in services.items():
         config = next((node.config for node in nodes if node.config), None)
-        then = {} if config else _seen_then(kept, name)
-        view = views[name] or then.get("view")
+        view_then, addresses_then = (None, []) if config else _seen_then(kept, name)
+        view = views[name] or view_then
         if not (view and view["kind"] == STORE):
             clients[name] = {
-                "store": view and view["addresses"],
-                "keyspace": ((config or {}).get("shared", {}).get("kvs") or {}).get("keyspace"),
-                "addresses": sorted(set(then.get("addresses", [])).union(*map(_addresses, nodes))),
+                "store": view["addresses"] if view else None,
+                "keyspace": (config["shared"].get("kvs") or {}).get("keyspace") if config else None,
+                "addresses": sorted(set(addresses_then).union(*map(_addresses, nodes))),
             }
     return clients
 
 
-def _seen_then(kept: Mapping | None, name: str) -> dict:
-    """The ``view`` of a service's store and its ``addresses``, as the ``kept`` plan has them, if it does."""
-    services = (kept or {}).get("services")
-    before = services.get(name) if isinstance(services, dict) else None
-    view, addresses = map(before.get, ("view", "addresses")) if isinstance(before, dict) else (None, None)
+def _seen_then(kept: KeptPlan | None, name: str) -> tuple[View | None, Sequence[str]]:
+    """The view of a service's store and the addresses of its nodes, as the ``kept`` plan has them, if it does."""
+    then = ServicePlan.of(kept_service(kept, name))
+    view = then.view
     if not isinstance(view, dict) or not isinstance(view.get("kind"), str) or not _texts(view.get("addresses")):
-        return {}
-    return {"view": view, "addresses": addresses if _texts(addresses) else []}
+        return None, []
+    return view, then.addresses if _texts(then.addresses) else []
 
 
 def _texts(value: object) -> bool:
     return isinstance(value, list) and all(isinstance(each, str) for each in value)
 
 
-def other_clients(clients: Mapping, service: str) -> dict:
+def other_clients(clients: Mapping[str, StoreClient], service: str) -> dict[str, list[str]]:
     """The addresses of the services that may use the store of ``service`` as well, by their names."""
-    own = clients.get(service, {}).get("store")
+    own = clients[service]["store"] if service in clients else None
     return {
         name: one["addresses"]
         for name, one in clients.items()
@@ -78,7 +78,7 @@ def other_clients(clients: Mapping, service: str) -> dict:
     }
 
 
-def unidentified_clients(clients: Mapping, service: str) -> list:
+def unidentified_clients(clients: Mapping[str, StoreClient], service: str) -> list[str]:
     """The other clients of the store that may be ``service`` under another name.
 
     Their store was not read, and their keyspace is not known to differ.
@@ -90,9 +90,9 @@ def unidentified_clients(clients: Mapping, service: str) -> list:
     return [name for name in unread if not own or clients[name]["keyspace"] in (None, own)]
 
 
-def note_overlooked_clients(view: Mapping | None, names: list) -> str | None:
+def note_overlooked_clients(view: View, names: list[str]) -> str | None:
     """A note that a ``view`` of only the service's own hosts cannot see the unidentified services ``names``."""
-    if not names or (view or {}).get("kind") != NODES:
+    if not names or view.get("kind") != NODES:
         return None
     return (
         f"nobody has read which keyspace {', '.join(names)} uses, and without cassandra_nodes nobody sees whether it"
@@ -100,7 +100,7 @@ def note_overlooked_clients(view: Mapping | None, names: list) -> str | None:
     )
 
 
-def _addresses(node: Node) -> set:
+def _addresses(node: Node) -> set[str]:
     """The source addresses of a node's connections, or its inventory addresses if it has no connection."""
     found = {split(pair["local"])[0] for pair in node.process.sockets} - set(_LOCALHOST)
     if node.workload:
@@ -108,27 +108,23 @@ def _addresses(node: Node) -> set:
     return found or set(node.addresses) - set(_LOCALHOST)
 
 
-def check_sessions_visible(service: Service, course: Course) -> list:
+def check_sessions_visible(service: Service, course: Course) -> Findings:
     """Refusals where the store's sessions cannot prove later that the nodes have gone, or show a stranger now.
 
     The operator can accept a missing proof, but not an unknown client.
     """
     if not service.whole or "sessions" not in service.store:
         return []
-    hiding = other_sessions.check_no_node_is_ignored(service) if course.stop and course.todo in MOVES else None
+    hiding = check_no_node_is_ignored(service) if course.stop and course.todo in MOVES else None
     # Away from TimeLock, a namespace that stays idle shows that no client is left, whatever the store hides.
     hard = [hiding] if hiding and service.request.direction == MIGRATE else []
     unprovable = _unprovable(service, course) if not hiding else [] if hard else [hiding]
+    notes = (_behind, note_other_sessions, note_ignored_sessions, spare_poolers.note_spare_poolers)
     found = [*hard, *map(service.request.unless_accepted, unprovable), *_strange(service, course)]
-    found += (
-        _behind(service, course)
-        + other_sessions.note_other_sessions(service, course)
-        + note_ignored_sessions(service, course)
-    )
-    return found + spare_poolers.note_spare_poolers(service, course)
+    return [*found, *(note for noted in notes for note in noted(service, course))]
 
 
-def _behind(service: Service, course: Course) -> list:
+def _behind(service: Service, course: Course) -> list[str]:
     """A note on what proves that no client is left, if the database does not show the nodes' own connections."""
     if not course.stop or course.todo not in MOVES or not service.store.get("shown"):
         return []
@@ -152,7 +148,7 @@ def _kind(service: Service) -> str:
     return service.store["view"]["kind"]
 
 
-def _unprovable(service: Service, course: Course) -> list:
+def _unprovable(service: Service, course: Course) -> list[Refusal]:
     # Another check judges a node that does not serve.
     idle = [
         node.name for node in service.nodes if node.may_be_starting or (node.is_down and not service.must_be_healthy)
@@ -188,7 +184,7 @@ def _probe_there(service: Service) -> str:
     return _LOOK_AT_POOLERS if ports_of(pooler) else "Make that as it was when the unfinished run began."
 
 
-def _not_shown(service: Service, hidden: list) -> Refusal:
+def _not_shown(service: Service, hidden: list[str]) -> Refusal:
     """The refusal for nodes that are missing from the view, with the one thing that would show them."""
     who, kind = ", ".join(hidden), STORE if is_postgres(service) else _kind(service)
     entries = sorted({end for name in hidden for end in service.store.get("through", {}).get(name, [])})
@@ -220,7 +216,7 @@ def _pods_not_shown(service: Service, who: str, kind: str) -> Refusal:
     return Refusal("proof-missing", found, f"{_NAME_CASSANDRA} {_OR_FENCE_PODS if may_fence else _OR_GO_WITHOUT}")
 
 
-def _strange(service: Service, course: Course) -> list:
+def _strange(service: Service, course: Course) -> list[Refusal]:
     """A refusal for sessions of clients that the inventory does not know."""
     if not course.stop or is_postgres(service):
         return []
@@ -232,11 +228,11 @@ def _strange(service: Service, course: Course) -> list:
     return [Refusal("kvs-session-open", found)]
 
 
-def _unknown(service: Service) -> list:
+def _unknown(service: Service) -> list[Session]:
     return strangers(service.store["sessions"], AddressSet(list(service.request.known_clients)), service.store["view"])
 
 
-def _running(service: Service) -> list:
+def _running(service: Service) -> list[Node]:
     return [node for node in service.nodes if node.running]
 
 
@@ -245,18 +241,18 @@ def _endpoints(service: Service) -> Endpoints:
     return Endpoints(service.store["view"]["addresses"], service.store["view"]["ports"])
 
 
-def _own_addresses(service: Service) -> Callable[[Node], set]:
+def _own_addresses(service: Service) -> Callable[[Node], set[str]]:
     """Gives the addresses from which a node is connected to the store."""
     endpoints = _endpoints(service)
 
-    def addresses_of(node: Node) -> set:
+    def addresses_of(node: Node) -> set[str]:
         connected = {split(pair["local"])[0] for pair in node.process.sockets if pair["remote"] in endpoints}
         return connected if is_postgres(service) else connected.union(*addresses_of_pods(node))
 
     return addresses_of
 
 
-def nodes_without_session(service: Service) -> list:
+def nodes_without_session(service: Service) -> list[str]:
     """The running nodes that are missing from the view of the store's sessions; empty without a view."""
     if not service.whole or "sessions" not in service.store:
         return []
@@ -265,11 +261,10 @@ def nodes_without_session(service: Service) -> list:
         # A pod that has ended has no connection, and a fence shuts out the pods that the run does not know.
         unfenced = [node for node in nodes if not (node.workload and asks_for_fence(service.store))]
         return [node.name for node in unfenced if not _leading_to(endpoints, node.process.connected)]
-    seen = {(one["address"], one["port"]) for one in service.store["sessions"]}
     if is_postgres(service):
-        seen = {(one["address"], one["port"]) for one in service.store["sessions"] if "at" not in one}
-        shown = [] if other_sessions.check_no_node_is_ignored(service) else service.store.get("shown", [])
-        return [node.name for node in nodes if not local_ends_of(node) & seen and node.name not in shown]
+        shown = [] if check_no_node_is_ignored(service) else service.store.get("shown", [])
+        return [node.name for node in not_among(at_the_database(service), nodes) if node.name not in shown]
+    seen = set(map(end_of, service.store["sessions"]))
     return [
         node.name
         for node in nodes
@@ -277,13 +272,13 @@ def nodes_without_session(service: Service) -> list:
     ]
 
 
-def _leading_to(endpoints: Endpoints, remotes: tuple) -> list:
+def _leading_to(endpoints: Endpoints, remotes: Sequence[str]) -> list[str]:
     return [remote for remote in remotes if remote in endpoints]
 
 
-def _is_shown(node: Node, endpoints: Endpoints, seen: set) -> bool:
+def _is_shown(node: Node, endpoints: Endpoints, seen: set[End]) -> bool:
     """Whether each store host that ``node`` is connected to shows at least one of those connections."""
-    shown: dict = {}
+    shown: dict[str, bool] = {}
     for pair in node.process.sockets:
         if pair["remote"] in endpoints:
             server = split(pair["remote"])[0]
@@ -291,7 +286,7 @@ def _is_shown(node: Node, endpoints: Endpoints, seen: set) -> bool:
     return bool(shown) and all(shown.values())
 
 
-def _doubtful(service: Service) -> dict:
+def _doubtful(service: Service) -> dict[str, str]:
     """The nodes whose connections cannot be told from those of others, and why, as the end of a sentence."""
     if _kind(service) == STORE:
         return {}
@@ -315,7 +310,7 @@ def _doubtful(service: Service) -> dict:
     return found
 
 
-def _not_identified(service: Service) -> list:
+def _not_identified(service: Service) -> list[str]:
     """The services that may be this one under another name.
 
     An unfinished run has checked this before it invalidated the store. If a service leaves TimeLock or its namespace,
@@ -325,13 +320,13 @@ def _not_identified(service: Service) -> list:
     return [] if weighed or service.request.direction != MIGRATE else list(service.request.unidentified)
 
 
-def _connected_unidentified(service: Service) -> list:
+def _connected_unidentified(service: Service) -> list[str]:
     own = set().union(*map(_own_addresses(service), _running(service)))
     seen = {session["address"] for session in _unknown(service)} - own
     return [name for name in _not_identified(service) if seen & set(service.request.other_clients[name])]
 
 
-def known_clients(service: Service) -> list:
+def known_clients(service: Service) -> list[str]:
     """The client addresses that are known or accepted not to belong to this service."""
     doubtful = [] if service.request.accept_unproven else _not_identified(service)
     others = service.request.other_clients
@@ -339,7 +334,7 @@ def known_clients(service: Service) -> list:
     return sorted({*service.request.known_clients}.union(*known))
 
 
-def probes_that_see_nodes(service: Service) -> dict:
+def probes_that_see_nodes(service: Service) -> dict[str, Seen]:
     """For each node, which probes see it now; ``sessions`` is the store's view."""
     if "sessions" not in service.store or not service.whole:
         return {}
@@ -350,13 +345,13 @@ def probes_that_see_nodes(service: Service) -> dict:
     }
 
 
-def sessions_seen(service: Service) -> list:
+def sessions_seen(service: Service) -> list[str]:
     """The nodes that have a session at the store, or had one before a run stopped them.
 
     What a finished run saw counts only for a node that is down now.
     """
     recalled = [node.name for node in service.nodes if service.record.unfinished or node.is_down]
-    earlier = [name for name in service.record.get("sessions_seen", []) if name in recalled]
+    earlier = [name for name in service.record.document.get("sessions_seen", []) if name in recalled]
     now = [name for name, proof in probes_that_see_nodes(service).items() if proof["sessions"]]
     return [name for name in service.names if name in now or name in earlier]
 
@@ -364,7 +359,7 @@ def sessions_seen(service: Service) -> list:
 def are_recalled(service: Service) -> bool:
     """Whether only a finished run has seen sessions of the nodes. Their route to the store may have changed since."""
     is_seen_now = any(proof["sessions"] for proof in probes_that_see_nodes(service).values())
-    return not is_seen_now and (not service.record.unfinished or bool(service.record.get("sessions_recalled")))
+    return not is_seen_now and (not service.record.unfinished or bool(service.record.document.get("sessions_recalled")))
 
 
 _WITHOUT = "timelock_accept_unproven takes the reason for going without; a forgotten node may then go unnoticed."

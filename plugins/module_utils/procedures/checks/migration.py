@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import cast
 
 from ...bound import ACTIVE, INVALIDATED
 from ...identity import later_identity
@@ -16,7 +17,7 @@ from ...planning.checks.client_migration import require_done, require_told, said
 from ...planning.checks.numbers import behind, contradiction, of_left_namespace
 from ...planning.course import GO_BACK, REFUSED
 from ...planning.service_plan import ServicePlan
-from ...planning.store_look import never_held_a_bound
+from ...planning.store_look import StoreLook, never_held_a_bound
 from ...proofs import age
 from ...refusal import CODES, Refusal
 from ...run.operation import Result
@@ -45,13 +46,13 @@ def number_of(store: Result, repairing: str | None = None) -> int:
 
 def _number_read_back(store: Result, repairing: str | None = None) -> int:
     """Like number_of, for a store that is read back; 0 if the service began on TimeLock, as occurs only in a rename."""
-    return 0 if never_held_a_bound(store) else number_of(store, repairing)
+    return 0 if never_held_a_bound(cast(StoreLook, store)) else number_of(store, repairing)
 
 
 def require_timelock_above(plan: ServicePlan, fresh: int) -> None:
     """Refuse unless TimeLock is above the backup of an invalidated store, and above what it gave out before."""
-    witnesses = of_left_namespace(list(plan.corroboration), list(plan.renamed))
-    store = {"state": plan.store, "backup": plan.backup, "corroboration": witnesses}
+    witnesses = of_left_namespace(plan.corroboration, plan.renamed)
+    store: StoreLook = {"state": plan.store, "backup": plan.backup, "corroboration": witnesses}
     wrong = behind(store, plan.record, fresh, bool(plan.repairing))
     if wrong:
         raise Refusal(wrong.code, wrong.found, manual_migration.DO if plan.repair else None)
@@ -136,7 +137,7 @@ def ts_of(plan: ServicePlan, store: Result, fresh: int | None = None) -> int:
     lost = store["state"] == ACTIVE and was_on_timelock(plan)
     later_identity(record_in(store).get("identity") or {}, store["identity"])
     ts = number_of(store, plan.repairing)
-    wrong = contradiction(store, store["record"], fresh, lost)
+    wrong = contradiction(cast(StoreLook, store), store["record"], fresh, lost)
     if wrong:
         raise wrong
     return ts
@@ -172,7 +173,7 @@ def prove_handover(plan: ServicePlan, store: Result, expected: Result, fresh: in
             "timelock-behind",
             f"TimeLock's fresh timestamp {fresh} is not above TS, the store's bound after the stop, which is {ts}.",
         )
-    wrong = behind(store, None, fresh)
+    wrong = behind(cast(StoreLook, store), None, fresh)
     if wrong:
         raise wrong
     record, (run_id, epoch) = record_in(store), _lock(store)
@@ -203,7 +204,7 @@ def prove_migrated_itself(plan: ServicePlan, store: Result, expected: Result, fr
 
 def require_logged(plan: ServicePlan, log: list[str], log_before: list[str], ts: int) -> None:
     """Refuse unless the new lines of the client's ``log`` tell of its migration at ``ts``."""
-    require_told(said_since(log, log_before), plan.version, plan.identity["type"], ts)
+    require_told(said_since(log, log_before), plan.version or "", plan.identity["type"], ts)
 
 
 def _lock(store: Result) -> tuple[str | None, int | None]:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Sequence
+from typing import TypeVar
 
 from ..session_names import LockHolder, Session, SessionName, own_name
 from .poolers import GROUP
@@ -32,8 +33,10 @@ AWAIT_THE_LOCK = (
     " would wait for that lock."
 )
 
+_Named = TypeVar("_Named", bound=SessionName)
 
-def named_like_nodes(sessions: Sequence[Session], names: Sequence[SessionName]) -> list[Session]:
+
+def named_like_nodes(sessions: Sequence[_Named], names: Sequence[SessionName]) -> list[_Named]:
     """The ``sessions`` that have one of the nodes' ``names``: a ``user``, and how the ``application`` begins."""
     return [
         one

@@ -6,14 +6,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
-from typing import TYPE_CHECKING
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING, TypedDict
 
 from ...addresses import AddressSet, spelled, split
 from ...proofs import stamp_now
 from ...refusal import Refusal
 from ..interface import Store
-from ..session_names import is_named
+from ..session_names import DatabaseServer, Session, SessionName, is_named
 from .poolers import HostProbe, Pooler, clients_behind, ports_of
 
 if TYPE_CHECKING:
@@ -25,22 +25,48 @@ NODES = "nodes"
 """Where the service's sessions are seen: by the store itself, on its hosts, or on the service's own hosts."""
 
 
-def sessions_of(store: Store, ignore: list, looks: Sequence[HostProbe], pooler: Pooler | None = None) -> dict:
-    """``sessions`` (see Store.sessions) and ``view``: ``kind``, ``addresses``, ``ports``, ``hosts`` and ``unseen``.
+class View(TypedDict, total=False):
+    """How a store's sessions are observed. A plan holds one, so each field names the release that brought it."""
 
-    A session known only by its socket has an empty ``user`` and ``application``, and the server's endpoint in ``at``.
-    ``hosts`` names the hosts whose look counts. ``unseen`` has sentences on the hosts that were not inspected.
-    ``ignored`` are the sessions that ``ignore`` names. PostgreSQL adds ``server``, a DatabaseServer, and may be
-    behind a ``pooler``.
-    """
+    kind: str
+    """STORE, HOSTS or NODES. Since 0.1.0."""
+    addresses: list[str]
+    """Those to which clients connect. Since 0.1.0."""
+    ports: list[int]
+    """The same. Since 0.1.0."""
+    hosts: list[str]
+    """Those whose probe counts. Since 0.1.0."""
+    unseen: list[str]
+    """Sentences on what was not inspected. Since 0.1.0."""
+    names: list[SessionName]
+    """On PostgreSQL, the login of the nodes' sessions, and how their application name begins. Since 0.3.0."""
+    pooler: Pooler
+    """Only if PostgreSQL has one. Since 0.3.0."""
+    unasked: list[str]
+    """The poolers that may lead to it, and that nobody asks. Since 0.4.0."""
+
+
+class SeenSessions(TypedDict, total=False):
+    """The ``sessions`` of others, apart from those ``ignored`` since ``ignore`` names them."""
+
+    sessions: list[Session]
+    view: View
+    ignore: list[SessionName]
+    ignored: list[Session]
+    server: DatabaseServer
+    """Only of PostgreSQL."""
+
+
+def sessions_of(store: Store, ignore: list, looks: Sequence[HostProbe], pooler: Pooler | None = None) -> SeenSessions:
+    """The sessions at ``store``, with those that only the ``looks`` at its hosts, or at its ``pooler``, show."""
     view = store.session_view()
     if view["complete"]:
-        nowhere = {"kind": STORE, "addresses": [], "ports": [], "hosts": [], "unseen": []}
-        seen = {**_sorted_out(store.sessions(), ignore), "view": nowhere}
+        nowhere: View = {"kind": STORE, "addresses": [], "ports": [], "hosts": [], "unseen": []}
+        seen: SeenSessions = {**_sorted_out(store.sessions(), ignore), "view": nowhere}
         seen["server"] = {**view.get("server", {}), "taken": stamp_now()}
         return {**seen, **behind(pooler, seen, looks, [])} if pooler else seen
     addresses = sorted(spelled(address) for address in view["addresses"])
-    place = {"addresses": addresses, "ports": view["ports"]}
+    place: View = {"addresses": addresses, "ports": view["ports"]}
     told = [{**session, "address": spelled(session["address"])} for session in store.sessions()]
     seen = _sorted_out(told, ignore)
     looks = [look for look in looks if not (look.get("pooler") and look["failed"])]
@@ -54,12 +80,12 @@ def sessions_of(store: Store, ignore: list, looks: Sequence[HostProbe], pooler: 
     return {**seen, "view": {"kind": HOSTS, **place, "hosts": hosts, "unseen": _unseen(looks, place)}}
 
 
-def _sorted_out(told: list, ignore: list) -> dict:
+def _sorted_out(told: list, ignore: list) -> SeenSessions:
     ignored = [one for one in told if is_named(one, ignore)]
     return {"sessions": [one for one in told if one not in ignored], "ignore": ignore, "ignored": ignored}
 
 
-def behind(pooler: Pooler, seen: Mapping, looks: Sequence[HostProbe], entries: Sequence[str]) -> dict:
+def behind(pooler: Pooler, seen: SeenSessions, looks: Sequence[HostProbe], entries: Sequence[str]) -> SeenSessions:
     """The ``sessions`` and the ``view`` of what was ``seen`` at PostgreSQL, if it is behind ``pooler``.
 
     ``entries`` are the endpoints by which nodes reach it, which may be those of a load balancer.
@@ -67,7 +93,7 @@ def behind(pooler: Pooler, seen: Mapping, looks: Sequence[HostProbe], entries: S
     clients = clients_behind(pooler, seen["sessions"], looks, seen["server"])
     ends = [*map(split, entries), *(split(one["at"]) for one in clients.sessions if "at" in one)]
     addresses = {address for address, _port in ends}.union(*(host.probe["addresses"] for host in clients.hosts))
-    place = {
+    place: View = {
         "kind": HOSTS if ports_of(pooler) else STORE,
         "addresses": sorted(addresses),
         "ports": sorted({port for _address, port in ends}.union(*ports_of(pooler).values())),
@@ -76,7 +102,7 @@ def behind(pooler: Pooler, seen: Mapping, looks: Sequence[HostProbe], entries: S
     return {"sessions": clients.sessions, "view": {**seen["view"], **place, "unseen": clients.unseen, "pooler": pooler}}
 
 
-def listed(consoles: Sequence[Console], seen: Mapping) -> dict:
+def listed(consoles: Sequence[Console], seen: SeenSessions) -> SeenSessions:
     """What was ``seen`` at PostgreSQL, with the clients of the ``consoles`` in place of their poolers' sessions."""
     pids = set().union(*(console.pids for console in consoles))
     direct = [one for one in (*seen["sessions"], *seen["ignored"]) if one.get("pid") not in pids]
@@ -87,7 +113,7 @@ def listed(consoles: Sequence[Console], seen: Mapping) -> dict:
     return {**_sorted_out(direct, seen["ignore"]), "server": {**seen["server"], "taken": stamp_now()}}
 
 
-def with_spare_lists(seen: Mapping, read: Callable[[str], Console]) -> dict:
+def with_spare_lists(seen: SeenSessions, read: Callable[[str], Console]) -> SeenSessions:
     """What was ``seen``, with the clients that the spare poolers of its view list. One that lists none is unseen."""
     consoles, unseen = [], list(seen["view"]["unseen"])
     for server in seen["view"].get("pooler", {}).get("spare", {}).get("consoles", []):
@@ -98,7 +124,7 @@ def with_spare_lists(seen: Mapping, read: Callable[[str], Console]) -> dict:
     return {**seen, **(listed(consoles, seen) if consoles else {}), "view": {**seen["view"], "unseen": unseen}}
 
 
-def strangers(sessions: list, known: AddressSet, view: Mapping) -> list:
+def strangers(sessions: list[Session], known: AddressSet, view: View) -> list[Session]:
     """The sessions that do not come from ``known``. What PostgreSQL lists is in this database, wherever it is from."""
     by_address = view["kind"] != STORE and "pooler" not in view
     return [one for one in sessions if not (by_address or "at" in one) or one["address"] not in known]
@@ -108,7 +134,7 @@ def _key(session: dict) -> tuple:
     return (session["address"], session["port"])
 
 
-def _covered(look: HostProbe, place: dict) -> set:
+def _covered(look: HostProbe, place: View) -> set:
     """The addresses of the cluster whose sockets a look shows.
 
     The host's listening addresses, its own addresses and its inventory address all count, since nothing listens while
@@ -120,7 +146,7 @@ def _covered(look: HostProbe, place: dict) -> set:
     return set(place["addresses"]) & (listening | set(look["addresses"]) | {look["address"]})
 
 
-def _sessions(look: HostProbe, place: dict) -> list:
+def _sessions(look: HostProbe, place: View) -> list:
     """The connections to the cluster that a look shows.
 
     A server that listens on all addresses is reachable at every address of its host, not only the advertised one.
@@ -138,7 +164,7 @@ def _sessions(look: HostProbe, place: dict) -> list:
     return found
 
 
-def _unseen(looks: Sequence[HostProbe], place: dict) -> list:
+def _unseen(looks: Sequence[HostProbe], place: View) -> list:
     covered = set().union(*(_covered(look, place) for look in looks))
     missing = [address for address in place["addresses"] if address not in covered]
     if not missing:

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.handover_report import file_of, report_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.outcome import ended
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import append
@@ -13,7 +14,7 @@ from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.report
 
 
 def plan(todo="migrate"):
-    return {**runs.plan()["services"]["orders"], "todo": todo}
+    return ServicePlan.of({**runs.plan()["services"]["orders"], "todo": todo})
 
 
 def cut_after(effect, came):
@@ -82,7 +83,7 @@ def test_a_line_that_is_missing_is_no_failure():
 
 def test_a_service_of_which_nothing_was_done_is_not_told_of():
     assert ended([line for line in runs.lines() if "effect" not in line], plan()) == {}
-    assert ended(runs.lines(), {**plan(), "service": "users"}) == {}
+    assert ended(runs.lines(), plan()._replace(service="users")) == {}
 
 
 def test_the_report_says_what_the_journal_says_where_the_facts_of_the_run_say_otherwise(tmp_path):

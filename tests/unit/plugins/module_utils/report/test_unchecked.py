@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.history import history
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.unchecked import unchecked
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.report import runs
@@ -18,7 +19,7 @@ def found(lines=None, plan=None, servers=None, **more):
     service = {**runs.plan()["services"]["orders"], **(plan or {})}
     settings = {**KNOWN, **{key: more.pop(key) for key in list(more) if key in KNOWN}}
     end = {**runs.end(**more), **history(runs.lines() if lines is None else lines, "orders")}
-    return unchecked(service, end, SERVERS if servers is None else servers, settings)
+    return unchecked(ServicePlan.of(service), end, SERVERS if servers is None else servers, settings)
 
 
 def without(key):
