@@ -6,13 +6,40 @@
 from __future__ import annotations
 
 import os
+import re
 import subprocess
 import sys
 
 import pytest
 from ansible.release import __version__
 
-from lab import controller_python
+from lab import controller_python, playbooks
+
+PLAYBOOK = """\
+- hosts: all
+  gather_facts: false
+  vars: {ansible_connection: local, is_first: "{{ inventory_hostname == 'one' }}"}
+  roles: [atlasdb]
+"""
+TASKS = """\
+- ignore_errors: "{{ is_first }}"
+  block:
+    - ansible.builtin.include_tasks: "{{ item }}"
+      loop: [keep.yml]
+    - ansible.builtin.debug: {msg: "{{ kept }}"}
+      when: is_first
+      register: told
+    - ansible.builtin.debug: {var: told}
+    - ansible.builtin.set_fact: {wrong: "{{ unknown }}"}
+    - ansible.builtin.debug: {msg: never}
+      when: unknown
+"""
+KEEP = """\
+- ansible.builtin.set_fact:
+    kept: "{{ inventory_hostname }}"
+- ansible.builtin.set_fact:
+    process: "process {{ lookup('pipe', 'echo $PPID') }}"
+"""
 
 
 @pytest.mark.parametrize(("version", "patched"), [(__version__, "True"), ("2.99.0", "False")])
@@ -25,3 +52,25 @@ def test_only_an_ansible_core_with_which_it_was_tried_is_made_quicker(version, p
     asked = "import sys; print(any(type(finder).__name__ == '_WhenImported' for finder in sys.meta_path))"
     said = subprocess.check_output([sys.executable, "-c", asked], env=os.environ | settings, text=True)
     assert said.strip() == patched
+
+
+@pytest.mark.skipif(not __version__.startswith("2.19."), reason="does not apply: every task has a worker")
+def test_a_task_without_a_worker_ends_for_each_host_as_it_does_with_one(tmp_path):
+    folder = tmp_path / "atlasdb/timelock"
+    (folder / "roles/atlasdb/tasks").mkdir(parents=True)
+    (folder / "roles/atlasdb/tasks/main.yml").write_text(TASKS)
+    (folder / "roles/atlasdb/tasks/keep.yml").write_text(KEEP)
+    (folder / "play.yml").write_text(PLAYBOOK)
+
+    def run(**settings):
+        command = playbooks.command("one,two", folder / "play.yml", "-v", "--forks=1")
+        said = subprocess.run(
+            command, env=playbooks.environment(**settings), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT, text=True, check=False,
+        ).stdout  # fmt: skip
+        return sorted(re.sub(r"process \d+", "", said).splitlines()), len(set(re.findall(r"process \d+", said)))
+
+    usual, quicker = run(), run(**controller_python.environment())
+
+    assert quicker[0] == usual[0]
+    assert (usual[1], quicker[1]) == (2, 1)

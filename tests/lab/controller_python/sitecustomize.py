@@ -7,6 +7,7 @@ Ansible forks a process for each task and host, and each of them compiles its te
 Python's garbage collector write to memory that it shares with its parent. Here what templates and collections compile
 to is kept, and so is what modules are packed to; plugins are loaded before the forks, and the collector leaves alone
 what was there before. Ansible looks a thousand times a second whether a task has ended: here it does so less often.
+And some tasks get no process: see fewer_workers.py.
 """
 
 from __future__ import annotations
@@ -147,10 +148,17 @@ def _share_packed_modules():
         os.symlink(shared, own)
 
 
+def _fork_less(strategies):
+    """Later versions hand a task to its worker in other ways."""
+    if __version__.startswith("2.19."):
+        importlib.import_module("fewer_workers").use_in(strategies)
+
+
 THEN = {
     "ansible.utils.collection_loader._collection_finder": _compile_collections_once,
     "ansible._internal._templating._jinja_bits": _compile_templates_once,
     "ansible.executor.task_queue_manager": _load_plugins_first,
+    "ansible.plugins.strategy": _fork_less,
 }
 
 if FOLDER and __version__.startswith(TRIED):
