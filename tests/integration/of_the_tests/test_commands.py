@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import subprocess
 import sys
@@ -14,18 +15,34 @@ from tools.checks.parts import PARTS
 
 FOLDER = Path(__file__).parents[1]
 
+CHOOSE = """
+import json, pathlib, sys, pytest
 
-def _collect(*options: str) -> list[str]:
+class EachCommand:
+    @pytest.hookimpl(wrapper=True)
+    def pytest_collection_modifyitems(self, config, items):
+        conftest = config.pluginmanager.get_plugin(f"{folder}/conftest.py")
+        chosen = {"written": list(items)}
+        for config.option.long in (*parts, None):
+            own = chosen[config.option.long or "ci"] = list(items)
+            conftest.pytest_collection_modifyitems(config, own)
+        pathlib.Path(answer).write_text(json.dumps({key: [one.nodeid for one in own] for key, own in chosen.items()}))
+        return (yield)
+
+answer, folder, *parts = sys.argv[1:]
+sys.exit(pytest.main(["--collect-only", "-qq", "--strict-markers", folder], [EachCommand()]))
+"""
+"""Collects once, which takes seconds, and has the tests chosen for each value of --long."""
+
+
+def test_every_test_is_run_by_ci_or_by_one_part_of_the_long_command_and_no_part_is_empty(tmp_path):
     settings = {key: value for key, value in os.environ.items() if not key.startswith("PYTEST_")}
-    command = [sys.executable, "-m", "pytest", "--collect-only", "-q", "--strict-markers", str(FOLDER), *options]
+    command = [sys.executable, "-c", CHOOSE, tmp_path / "chosen.json", FOLDER, *PARTS]
     done = subprocess.run(command, env=settings, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout.splitlines()
 
-
-def test_every_test_is_run_by_ci_or_by_one_part_of_the_long_command_and_no_part_is_empty():
-    said = [_collect(), *(_collect(f"--long={part}") for part in PARTS)]
-    run = [line for lines in said for line in lines if "::" in line]
-    # Its last line is "12/345 tests collected (333 deselected)".
-    written = int(said[0][-1].split()[0].partition("/")[2])
-    assert len(run) == len(set(run)) == written
+    chosen = json.loads((tmp_path / "chosen.json").read_text())
+    written = chosen.pop("written")
+    run = [test for tests in chosen.values() for test in tests]
+    assert len(run) == len(set(run)) == len(written)
+    assert [command for command in ("ci", *PARTS) if not chosen[command]] == []
