@@ -10,7 +10,6 @@ import os
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes import kubectl
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.environment import environment_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.kubectl import Kubectl, Unsettled, WouldChange
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.mounts import Key, keys_at, mounts
@@ -185,6 +184,9 @@ def test_a_write_that_kubectl_never_answers_is_of_unknown_fate(tmp_path, monkeyp
     (tmp_path / "kubectl").write_text("#!/bin/sh\nexec sleep 600\n")
     (tmp_path / "kubectl").chmod(0o700)
     monkeypatch.setenv("PATH", f"{tmp_path}{os.pathsep}{os.defpath}")
-    monkeypatch.setattr(kubectl, "_SECONDS", 0.1)
+
+    def impatiently(command, given, _seconds):
+        return run_on_controller(command, given, 0.1)
+
     with pytest.raises(Unsettled, match="node-unreachable.*kubectl patch secret/o has had no answer"):
-        Kubectl("", "shop", False, run_on_controller).patch(SECRET, {})
+        Kubectl("", "shop", False, impatiently).patch(SECRET, {})
