@@ -30,7 +30,7 @@ LONGEST_FIRST = (
     "test_via_on_hosts",
     "test_end_to_end_on_hosts",
     "test_kubernetes_story",
-    "test_kubernetes_draws",
+    "test_start_on_hosts",
     "test_left_by_the_release",
     "test_as_released",
     "test_migrate_killed",
@@ -50,6 +50,7 @@ LONGEST_FIRST = (
     "test_rehearsal",
     "test_migrate",
     "test_rename",
+    "test_kubernetes_draws",
     "test_migrate_refusals",
     "test_migrate_timelock_refusals",
     "test_repair",
@@ -77,13 +78,25 @@ LONGEST_FIRST = (
     "test_awx_workflow",
     "test_chaos",
     "test_migrate_losses",
+    "test_steps",
+    "test_own_playbooks",
+    "test_interrupted",
+    "test_resume_and_abort",
+    "test_one_bad_node",
+    "test_before_the_outage",
+    "test_timelock_clock",
+    "test_timelock_servers_plan",
+    "test_wide_service",
     "test_lab_node_cassandra",
     "test_lab_node",
     "test_lab_cassandra",
     "test_checker_catches_wrong_migrations",
     "test_guards",
 )
-"""Files are run side by side: one that takes minutes and comes last would leave the other processes with nothing."""
+"""Files are run side by side: one that takes minutes and comes last would leave the other processes with nothing.
+
+Those of Kubernetes stand apart, since one would wait for the other's cluster to end.
+"""
 
 ALL = "all"
 

@@ -70,16 +70,18 @@ FILES = [
     then("documentation", style.documentation, "lint", reads=COLLECTION),
     then("docs", site.site, "lint", reads=(*COLLECTION, *PAGES)),
     then("ansible-lint", style.ansible_lint, "lint", reads=(*COLLECTION, ".ansible-lint", ".yamllint", "extensions/")),
-    then("properties", suites.properties, reads=("plugins/", "tests/conftest.py", "tests/unit/")),
     then("sanity", sanity.sanity, reads=COLLECTION),
     Check("model", model.model, frozenset({"model", "long-model", "long"})),
 ]
-STORES = [first("store", suites.store, "integration")]
+STORES = [
+    first("store", suites.store, "integration"),
+    then("molecule", suites.molecule),
+    then("properties", suites.properties, reads=("plugins/", "tests/conftest.py", "tests/unit/")),
+]
 FLEETS = [
     first("stories", suites.stories, "integration"),
     first("controls", suites.controls, "integration"),
-    # The longest comes last: when it ends, the other lanes have ended as well.
-    then("molecule", suites.molecule),
+    # It begins at once, and outlasts the other lanes, which use one core each and leave it idle at times.
     then("integration", suites.integration),
     *map(long, PARTS),
 ]
@@ -148,8 +150,10 @@ def announce(lanes: list[list[Check]]) -> None:
 
 def main(names: list[str]) -> int:
     announce(chosen(names))
+    # Beside the integration tests, a lane that gives way would get next to nothing, and run alone after them.
+    nice = 0 if REST in names else NICE
     with ThreadPoolExecutor() as lanes:
-        outcomes = sum(lanes.map(run, chosen(names), (NICE, 0, 0), (names != [REST],) * len(LANES)), [])
+        outcomes = sum(lanes.map(run, chosen(names), (nice, 0, 0), (names != [REST],) * len(LANES)), [])
     summarise(outcomes)
     if names == ["test"]:
         left = [each.name for lane in LANES for each in lane if REST in each.groups]
