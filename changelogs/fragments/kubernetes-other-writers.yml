@@ -16,6 +16,7 @@ bugfixes:
     service's own container fails a start, and a first pod that crashes keeps no other down.
   - Kubernetes - a ``kuberc`` changes no call, and ``$$`` and ``$(NAME)`` in ``env`` are read as the kubelet reads them.
 minor_changes:
+  - Kubernetes - what a later release adds to the Secret of a workload no longer makes it unreadable, and is kept.
   - >-
     Kubernetes - a run watches its hold for ``atlasdb_kubernetes_watch_seconds`` before it ends a pod, and names whoever
     undoes it. The plan knows External Secrets and Config Sync.

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import base64
 
-from ..module_utils.client_config.node_facts import NodeConfig, diff_to_show
+from ..module_utils.client_config.node_facts import NodeConfig, diff_to_show, info_of
 from ..module_utils.client_config.reading import TIMELOCK
 from ..module_utils.operations.client_config import ARGUMENT_SPEC, RUN
 from ..module_utils.operations.client_config_info import CONFIG, TARGET
@@ -40,7 +40,7 @@ class ActionModule(Journalled, Rendering, NodeAction):
 
     def _stage(self, params: dict, target: dict, task_vars: dict) -> dict:
         if params["looked"]:
-            probe = {**params["looked"]["probe"], **params["looked"]["content"]}
+            probe = info_of(params["looked"])
         else:
             probe = self.on_node("node_info", {key: params[key] for key in TARGET}, task_vars)
         if went_wrong(probe):

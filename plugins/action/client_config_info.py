@@ -6,10 +6,13 @@
 
 from __future__ import annotations
 
+from typing import cast
+
 from ansible.module_utils.common.validation import check_type_list
 
 from ..module_utils.client_config.node_facts import describe
 from ..module_utils.client_config.transform import SSL_OPTIONS
+from ..module_utils.look import NodeInfo, NodeLook, Rendered, fault_of
 from ..module_utils.operations.client_config_info import ARGUMENT_SPEC, CONFIG, TARGET, TIMELOCK_BLOCK
 from ..module_utils.operations.kvs_login_info import try_login_on_node
 from ..module_utils.planning.node_reach import first_reach_request, reach_result
@@ -71,36 +74,36 @@ class ActionModule(Rendering, NodeAction):
         except Refusal as refusal:
             return refusal.result()
         hooked = bool(self._templar.template(task_vars.get("atlasdb_before_stop_tasks", "")))
-        look = {"taken": stamp_now(), **super().run(tmp, task_vars)}
+        look = cast("NodeLook", {"taken": stamp_now(), **super().run(tmp, task_vars)})
         warnings = [*hooks.faults, *hooks.doubts]
         if hooks.faults and self._would_stop(look, task_vars) and has_all_variables(task_vars):
             faults = [{"code": "inventory-vars-invalid", "found": f"{one}.", "do": _MEND_HOOK} for one in hooks.faults]
             look["problems"], warnings = [*look["problems"], *faults], hooks.doubts
         return {**look, "unseen_tasks": hooks.unseen, "hook_warnings": warnings, "has_stop_hook": hooked}
 
-    def _would_stop(self, look: dict, task_vars: dict) -> bool:
+    def _would_stop(self, look: NodeLook, task_vars: dict) -> bool:
         """Whether the run would begin an outage of the node. A faulty hook must not keep a service down."""
         if not look.get("config") or task_vars.get("timelock_has_turned"):
             return False
         moves = look["planned"]["changed"] or self._task.args.get("new_list")
         return bool(moves and look["probe"]["process"]["pids"])
 
-    def act(self, params: dict, task_vars: dict) -> dict:
+    def act(self, params: dict, task_vars: dict) -> NodeLook:
         target = {key: params[key] for key in (*TARGET, "library_paths", "log_path")}
         target["required_files"] = _absolute_files(params["timelock"])
 
-        def look_at_node(question: dict | None) -> dict:
+        def look_at_node(question: dict | None) -> NodeInfo:
             return self.on_node("node_info", {**target, "timelock": question}, task_vars)
 
         probe = look_at_node(first_reach_request(params))
         if went_wrong(probe):
             return probe
         leaving = params["reverse"] or params["rename_to"]
-        rendering, unrendered = {}, []
+        rendering, unrendered = Rendered(), []
         try:
             rendering = {} if leaving else self.rendering(params, task_vars)
         except Refusal as refusal:  # The status still says how the node is.
-            unrendered = [{"code": refusal.code, "found": refusal.found, "do": refusal.do}]
+            unrendered = [fault_of(refusal)]
         rendered = rendering.get("text")
         look = describe(probe, {key: params[key] for key in (*CONFIG, "reverse", "rename_to")}, rendered)
         look["content"]["rendering"], look["problems"] = rendering, [*unrendered, *look["problems"]]

@@ -12,6 +12,8 @@ from __future__ import annotations
 
 from typing import Any, TypedDict
 
+from .refusal import Refusal
+
 
 class Remedy(TypedDict):
     found: str  # What is wrong, with its values.
@@ -31,6 +33,14 @@ class Objection(Remedy):
 
     code: str  # That of a Refusal.
     is_grave: bool  # The plan refuses for a grave one, and notes any other.
+
+
+def fault_of(refusal: Refusal) -> Fault:
+    return {"code": refusal.code, "found": refusal.found, "do": refusal.do}
+
+
+def objection_of(refusal: Refusal, is_grave: bool) -> Objection:
+    return {"code": refusal.code, "found": refusal.found, "do": refusal.do, "is_grave": is_grave}
 
 
 class User(TypedDict):
@@ -120,7 +130,7 @@ class Epoch(TypedDict, total=False):
 
 
 class Marker(Epoch, total=False):
-    """A hold, and the run that took it. For a workload it is ``Hold`` of kubernetes/notes.py."""
+    """A hold, and the run that took it. A workload has the fields of ``Hold`` in kubernetes/notes.py instead."""
 
     since: str  # When it was taken, in UTC.
     operator: str  # Who ran that run.
@@ -161,6 +171,15 @@ class Rewritten(TypedDict):
     how: str  # SAME, CHANGED or UNDONE of node/files/rewriting.py.
 
 
+class Heritage(TypedDict):
+    """What a service's process leaves to the next one. [0.3.0]"""
+
+    environment: dict[str, str]  # Its variables.
+    limits: list[list[int]]  # Each with its resource, its soft value and its hard one.
+    umask: int  # Its umask.
+    own_pid_file: bool  # Whether its own user wrote its pid file.
+
+
 class Switched(Epoch, total=False):
     """The last time that a run replaced a hold. A workload has only ``how``, ``run_id`` and ``sha256``."""
 
@@ -173,7 +192,7 @@ class Switched(Epoch, total=False):
     was_running: bool  # Whether it ran then.
     embedded: Hashes | None  # The files before the last switch to TimeLock.
     rewritten: list[Rewritten]  # What the last start did to the files. [0.3.0]
-    heritage: dict[str, Any] | None  # The environment for a start, without secrets. It stays on the node. [0.3.0]
+    heritage: Heritage | None  # The environment for a start, without secrets. It stays on the node. [0.3.0]
     held_ticks: int  # Since when the hold had lain there untouched. [0.4.0]
     log_marks: Any  # ``Marks`` of node/failed_start/logs.py, as a list. It stays on the node. [0.4.0]
 
@@ -266,7 +285,7 @@ class WorkloadInfo(TypedDict, total=False):
     can_surge: bool  # Whether a rollout starts a second pod beside its only one. [0.5.0]
 
 
-class Rendering(TypedDict, total=False):
+class Rendered(TypedDict, total=False):
     """The fleet's template for a node; empty without one. [0.4.0]"""
 
     text: str  # What it gives.
@@ -280,10 +299,24 @@ class Content(TypedDict, total=False):
     kept_content_b64: str | None  # The original of a held node.
     embedded: FormerFiles | None  # The files before the last switch to TimeLock; None without such a switch.
     environment: dict[str, str]  # The variables of a workload that its files name. [0.4.0]
-    rendering: Rendering  # Only in NodeLook: kept, since a template may give another text each time. [0.4.0]
+    rendering: Rendered  # Only in NodeLook: kept, since a template may give another text each time. [0.4.0]
 
 
-class NodeInfo(Content, total=False):
+class AfterStop(TypedDict, total=False):
+    """What a stop would lead to."""
+
+    why_not_startable: Remedy | None  # Why the service could not be started again.
+    stops_along: list[str]  # The services that its manager stops with it, and does not start with it.
+    not_carried: list[str]  # What it has now, and a start by a run would not give it. [0.3.0]
+
+
+class JarsAndStores(TypedDict, total=False):
+    atlasdb_version: AtlasdbVersion | None  # None for a workload.
+    missing_files: list[str]  # The required files that do not exist.
+    unreadable_files: list[str]  # Those that the service's user cannot read.
+
+
+class NodeInfo(Content, AfterStop, JarsAndStores, total=False):
     """The result of node_info, for a host or a workload."""
 
     hold: Marker | None  # None unless the node is held.
@@ -295,12 +328,7 @@ class NodeInfo(Content, total=False):
     epoch: Epoch | None  # The last run that the node has obeyed.
     process: ProcessInfo  # The service now.
     manager_state: str  # What its manager says, in words.
-    why_not_startable: Remedy | None  # Why it could not be started again after a stop.
-    stops_along: list[str]  # The services that its manager stops with it, and does not start with it.
     health: HealthAnswer | None  # None without a health URL.
-    atlasdb_version: AtlasdbVersion | None  # None for a workload.
-    missing_files: list[str]  # The required files that do not exist.
-    unreadable_files: list[str]  # Those that the service's user cannot read.
     python: str  # The version that ran the module.
     same_file: str | None  # An ID of the install configuration, whatever the host is called. [0.2.0]
     clock: float  # The node's Unix time. [0.2.0]
@@ -309,7 +337,6 @@ class NodeInfo(Content, total=False):
     same_runtime_file: str | None  # As ``same_file``, for the runtime configuration. [0.3.0]
     objections: list[Objection]  # What speaks against a stop and a start. [0.3.0]
     start_command: str  # What a person types to start it. [0.3.0]
-    not_carried: list[str]  # What the running service has, and a start by a run would not give it. [0.3.0]
     reach: Reach | None  # None unless TimeLock was to be tried. [0.3.0]
     restarted_while_held: bool  # It is held, and runs with none of the processes that it had. [0.4.0]
     seen_before: bool  # It runs, or a run has seen it run. [0.4.0]

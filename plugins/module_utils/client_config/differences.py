@@ -9,7 +9,7 @@ from __future__ import annotations
 import bisect
 import difflib
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 _MOST_PAIRS = 1_000_000
 """difflib may compare each line with every other, more than once. It gets the texts that have at most so many pairs."""
@@ -23,7 +23,7 @@ def diff_of(name: str, before: str, after: str) -> str:
     return "".join(f"{line}\n" for line in (f"--- {name} before", f"+++ {name} after", *lines)) if lines else ""
 
 
-def _lines(hunk: list, old: list[str], new: list[str]) -> Iterator[str]:
+def _lines(hunk: Sequence[tuple[str, int, int, int, int]], old: list[str], new: list[str]) -> Iterator[str]:
     yield f"@@ -{_span(hunk[0][1], hunk[-1][2])} +{_span(hunk[0][3], hunk[-1][4])} @@"
     for how, old_start, old_end, new_start, new_end in hunk:
         yield from (f"{' ' if how == 'equal' else '-'}{line}" for line in old[old_start:old_end])
@@ -35,7 +35,7 @@ def _span(start: int, end: int) -> str:
     return str(end) if end - start == 1 else f"{start + (end > start)},{end - start}"
 
 
-class _ByUniqueLines(difflib.SequenceMatcher):
+class _ByUniqueLines(difflib.SequenceMatcher):  # type: ignore[type-arg]  # Python 3.8 takes no argument here
     """Matches the lines that each text has once, and the equal lines around them: one round of the patience diff."""
 
     a: list[str]

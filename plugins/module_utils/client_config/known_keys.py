@@ -13,6 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
+from typing import Any
 
 from ..printable import key_name
 from .documents import Mapping, Scalar, at, is_null, resolved
@@ -77,7 +78,7 @@ class Objection:
     decides: tuple[str, ...] = ()
     is_remark: bool = False
 
-    def is_settled(self, overrides: dict) -> bool:
+    def is_settled(self, overrides: dict[str, Any]) -> bool:
         """Whether the operator's ``overrides`` of kvs say all that the key decides."""
         return bool(self.decides) and set(self.decides) <= set(given_of(overrides))
 

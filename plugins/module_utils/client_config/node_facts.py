@@ -10,7 +10,9 @@ import base64
 import hashlib
 import shlex
 from dataclasses import asdict
+from typing import cast
 
+from ..look import Change, ConfigFiles, Content, Fault, NodeInfo, NodeLook, TimelockInConfig, fault_of
 from ..node.files.switching import SWITCHED
 from ..refusal import CODES, Refusal
 from .blocks import runtime_block_text
@@ -45,7 +47,7 @@ def text_of(content_b64: str | None, name: str = "The file") -> str | None:
 class NodeConfig:
     """A node's client configuration, from a result of ``node_info``. For a held node it is the kept file."""
 
-    def __init__(self, probe: dict, options: dict, rendered: str | None = None):
+    def __init__(self, probe: NodeInfo, options: dict, rendered: str | None = None):
         """``options``: config_root, runtime_config_root, kvs_overrides, harmless_keys, atlasdb_version; timelock and
         new_login (or None).
 
@@ -87,9 +89,9 @@ class NodeConfig:
         return None if config.problems else config
 
     @staticmethod
-    def _refuse_unreadable(files: dict) -> None:
-        for which, variable in (("install", "atlasdb_config_path"), ("runtime", "atlasdb_runtime_config_path")):
-            found = files[which]
+    def _refuse_unreadable(files: ConfigFiles) -> None:
+        named = ((files["install"], "atlasdb_config_path"), (files["runtime"], "atlasdb_runtime_config_path"))
+        for found, variable in named:
             if found is None:
                 continue
             if found.get("refusal"):
@@ -199,7 +201,7 @@ class NodeConfig:
         return templated(before, install, self._rendered, runtime, harmless_keys=harmless, **self._about())
 
 
-def _unreadable(paths: list, uid: int) -> dict:
+def _unreadable(paths: list, uid: int) -> Fault:
     return {
         "code": "config-tls-missing",
         "found": f"{', '.join(paths)} cannot be read by the service, which runs as the user {uid}.",
@@ -211,35 +213,30 @@ _CONTENT = ("files", "kept_content_b64", "embedded", "environment")
 """The keys of a node module's result that hold the files' text, which no plan needs."""
 
 
-def describe(probe: dict, options: dict, rendered: str | None = None) -> dict:
-    """The result of client_config_info.
-
-    That is ``config``, ``digest``, ``kvs``, ``problems``, ``planned``, ``anew``, ``probe`` and ``content``.
-
-    ``rendered`` as in NodeConfig.
-    """
-    look = {
+def describe(probe: NodeInfo, options: dict, rendered: str | None = None) -> NodeLook:
+    """What the result of client_config_info says of the files. ``rendered`` as in NodeConfig."""
+    look: NodeLook = {
         "config": None,
         "digest": None,
         "kvs": None,
         "problems": [],
         "anew": None,
         "planned": {"diff": "", "changed": False, "files": []},
-        "probe": {key: value for key, value in probe.items() if key not in (*_CONTENT, "invocation")},
-        "content": {key: value for key, value in probe.items() if key in _CONTENT},
+        "probe": cast("NodeInfo", {key: one for key, one in probe.items() if key not in (*_CONTENT, "invocation")}),
+        "content": cast("Content", {key: one for key, one in probe.items() if key in _CONTENT}),
     }
     try:
         node = NodeConfig(probe, options, rendered)
         look["digest"] = node.digest()
         config = node.read()
-        look["kvs"], route = config.kvs, (node.filled or config).way
+        look["kvs"] = config.kvs
         look["config"] = {
             "mode": "held" if node.held else config.mode,
             "namespace": config.namespace,
             "namespace_explicit": config.namespace_explicit,
             "login": config.login,
-            "way": route and route._asdict(),
-            "timelock": config.timelock and asdict(config.timelock),
+            "way": (node.filled or config).way,
+            "timelock": cast("TimelockInConfig", asdict(config.timelock)) if config.timelock else None,
             "shared": config.shared(),
             "version": node.version,
             "from_template": rendered is not None,
@@ -275,29 +272,34 @@ def describe(probe: dict, options: dict, rendered: str | None = None) -> dict:
         if options["timelock"] and not config.problems and not leaving and node.can_be_made_anew:
             look["anew"] = _anew(node, probe)
     except Refusal as refusal:
-        look["problems"].append(_of_refusal(refusal))
+        look["problems"].append(fault_of(refusal))
     for change in filter(None, (look["planned"], look["anew"])):
         change["diff"] = diff_to_show(change["diff"], probe)
     return look
 
 
-def diff_to_show(diff: str, probe: dict) -> str:
+def info_of(look: NodeLook) -> NodeInfo:
+    """The result of node_info that ``describe`` has taken apart."""
+    return cast("NodeInfo", {**look["probe"], **look["content"]})
+
+
+def diff_to_show(diff: str, probe: NodeInfo) -> str:
     """The ``diff`` loses its unchanged lines if the file is in a Secret of Kubernetes."""
     is_secret = (probe.get("workload") or {}).get("is_secret")
     return "".join(line for line in diff.splitlines(keepends=True) if not (is_secret and line.startswith(" ")))
 
 
-def _anew(node: NodeConfig, probe: dict) -> dict:
+def _anew(node: NodeConfig, probe: NodeInfo) -> Change:
     """What a switched node would get now. Its ``problems`` count only if it has not come to serve."""
     try:
         new = node.anew()
     except Refusal as refusal:
-        return {"diff": "", "changed": False, "problems": [_of_refusal(refusal)]}
+        return {"diff": "", "changed": False, "problems": [fault_of(refusal)]}
     return {"diff": new.diff_redacted, "changed": bool(new.changed_files), "problems": _of_tls_files(probe)}
 
 
-def _of_tls_files(probe: dict) -> list:
-    problems = []
+def _of_tls_files(probe: NodeInfo) -> list[Fault]:
+    problems: list[Fault] = []
     if probe["missing_files"]:
         found = f"{', '.join(probe['missing_files'])} does not exist on the node, or is no file."
         problems.append({"code": "config-tls-missing", "found": found})
@@ -306,14 +308,10 @@ def _of_tls_files(probe: dict) -> list:
     return problems
 
 
-def _of_refusal(refusal: Refusal) -> dict:
-    return {"code": refusal.code, "found": refusal.found, "do": refusal.do}
-
-
-def _problem(problem: Problem, path: str) -> dict:
+def _problem(problem: Problem, path: str) -> Fault:
     """A problem as a dictionary. One that names no file, and has no advice of its own, is given ``path``."""
     code, found = problem
     is_placed = path in found or " (line " in found
     if code == "config-invalid" and problem.do in (None, CODES[code].do) and not is_placed:
         found = f"{path}: {found}"
-    return {"code": code, "found": found, **({"do": problem.do} if problem.do else {})}
+    return Fault(code=code, found=found, do=problem.do) if problem.do else Fault(code=code, found=found)

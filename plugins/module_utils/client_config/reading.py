@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass, field, replace
 
+from ..look import ServiceRoute, Shared
 from ..node.files.names import is_hold
 from ..refusal import Refusal
 from ..timelock.servers import majority
@@ -18,7 +19,7 @@ from .java_options import apply_java_options, objections_to_options
 from .known_keys import INSTALL, RUNTIME, objections
 from .logins import login_of
 from .namespaces import namespace_of
-from .service_route import ServiceRoute, service_route
+from .service_route import service_route
 from .store_address import store_address
 from .store_settings import Problem
 from .values import mapping_of, text_of, texts_of
@@ -79,7 +80,7 @@ class ClientConfig:
     remote_timestamp_servers: list = field(default_factory=list)
     problems: list[Problem] = field(default_factory=list)
 
-    def shared(self) -> dict:
+    def shared(self) -> Shared:
         """What the nodes of one service must agree on, without secrets and without what belongs to a single node."""
         other = (
             "password", "service_login", "service_user", "service_settings", "ca_path", "client_cert", "client_key",

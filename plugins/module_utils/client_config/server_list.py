@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from ..look import Shared
 from ..refusal import Refusal
 from ..timelock.servers import in_order
 from .blocks import Block, find_install, find_runtime
@@ -77,9 +78,6 @@ def _require_same_but_servers(before: ClientConfig, after: ClientConfig, servers
         code, found = after.problems[0]
         raise Refusal(code, found)
     listed = after.timelock.servers if after.timelock else []
-    if in_order(listed) != in_order(servers) or _without_servers(after) != _without_servers(before):
+    rest: Shared = {**after.shared(), "timelock_servers": before.shared()["timelock_servers"]}
+    if in_order(listed) != in_order(servers) or rest != before.shared():
         raise unsafe("the outcome would be another configuration.")
-
-
-def _without_servers(config: ClientConfig) -> dict:
-    return {key: value for key, value in config.shared().items() if key != "timelock_servers"}

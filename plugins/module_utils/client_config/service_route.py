@@ -6,8 +6,7 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
-
+from ..look import ServiceRoute
 from .documents import Mapping, Scalar, resolved
 from .driver_settings import driver_settings
 from .store_settings import is_unresolved, wrong_port
@@ -18,20 +17,6 @@ DRIVERS_NAME = "PostgreSQL JDBC Driver"
 
 _NAME = "ApplicationName"
 _LONGEST_NAME = 63
-
-
-class ServiceRoute(NamedTuple):
-    """What the configuration says, without the login. Whatever only the service can resolve is left out, or None."""
-
-    hosts: list[str | None]
-    ports: list[int]
-    """The port of each of ``hosts``. Both are empty if a port is unknown."""
-    database: str | None
-    application: str
-    """How the application name of its sessions begins."""
-    sslmode: str | None
-    ca_path: str | None
-    shows_certificate: bool
 
 
 def service_route(block: Mapping, runtime: Mapping | None, version: str | None) -> ServiceRoute | None:

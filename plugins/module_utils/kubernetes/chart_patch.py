@@ -17,7 +17,7 @@ def patch_of(workload: Workload) -> str:
     """Empty if the files are the deployed ones. It has only the changed lines, since the others may be a Secret's."""
     switch, lines = workload.notes.switch, []
     for key, deployed, new in zip(workload.keys, switch.deployed, switch.new) if switch else ():
-        if deployed and new and deployed != new:
+        if deployed != new:
             before, after = (mask(workload.text_of(one).decode()).splitlines(keepends=True) for one in (deployed, new))
             lines += [f"# {key}\n", *difflib.unified_diff(before, after, f"a/{key.key}", f"b/{key.key}", n=0)]
     if any(MASK in line for line in lines):

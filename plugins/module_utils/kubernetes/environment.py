@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
 from ..refusal import Refusal
@@ -43,6 +43,11 @@ def environment_of(workload: Workload) -> dict[str, Variable]:
         else:
             found[entry["name"]] = None if reference else _expanded(entry.get("value", ""), found, is_whole)
     return {name: one for name, one in found.items() if one}
+
+
+def words_of(container: Object, values: Iterable[str]) -> str:
+    """Where Java's options may stand. A start script may take them from the ``values`` of any variable."""
+    return " ".join([*container.get("command", []), *container.get("args", []), *values])
 
 
 def _expanded(value: str, earlier: Mapping[str, Variable | None], is_whole: bool) -> Variable | None:

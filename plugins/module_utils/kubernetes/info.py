@@ -9,15 +9,16 @@ from __future__ import annotations
 import base64
 import shlex
 import time
-from collections.abc import Iterable
-from typing import Any
+from typing import cast
 
+from ..look import File, FormerFiles, Marker, NodeInfo, Objection, ProcessInfo, objection_of
 from ..node.files.disk import sha256
 from ..node.files.switching import SWITCHED
 from ..node.processes.java import options_in
 from .cause import cause_of
-from .environment import environment_of
+from .environment import environment_of, words_of
 from .mounts import Key
+from .notes import Files, known_fields
 from .objections import objections
 from .pods import seconds_of
 from .switching import last_switch
@@ -25,7 +26,7 @@ from .waits import seconds_before_stop, seconds_to_start
 from .workload import Workload
 
 _PROXIES = ("istio-proxy", "linkerd-proxy", "consul-dataplane", "envoy-sidecar", "kuma-sidecar")
-_NO_PROBE = {
+_NO_PROBE: Objection = {
     "code": "probe-blind",
     "found": "The container has no readinessProbe, so it counts as serving as soon as it runs.",
     "do": "Give it one: a slow start may be taken for a failed one.",
@@ -33,37 +34,37 @@ _NO_PROBE = {
 }
 
 
-def look(workload: Workload) -> dict[str, Any]:
+def look(workload: Workload) -> NodeInfo:
     """The result of node_info, but for ``reach``. ``workload`` in it has what only a workload has."""
     notes, settings, own = workload.notes, workload.settings, workload.own_files
     hold, switch, live = notes.hold, notes.switch, workload.live_pods
     cause = None if workload.serves or (hold and not live) else cause_of(workload)
-    grave = [{"code": one.code, "found": one.found, "do": one.do, "is_grave": True} for one in objections(workload)]
+    grave = [objection_of(one, True) for one in objections(workload)]
     environment = {name: one.value for name, one in environment_of(workload).items()}
-    texts = b"".join(workload.text_of(one) for one in own if one)
-    embedded = switch and switch.embedded
+    texts = b"".join(workload.text_of(one) for one in own)
+    embedded = switch.embedded if switch else None
     return {
         "files": {
             "install": _file(settings.path, workload.content(workload.install)),
-            "runtime": own.runtime and _file(settings.runtime_path, workload.text_of(own.runtime)),
+            "runtime": _file(str(settings.runtime_path), workload.text_of(own.runtime)) if own.runtime else None,
         },
         "same_file": _which_file(workload, workload.install),
         "same_runtime_file": workload.runtime and _which_file(workload, workload.runtime),
-        "kept_content_b64": _kept(workload, hold and hold.sha256),
-        "embedded": embedded and {f"{name}_b64": _kept(workload, one) for name, one in embedded._asdict().items()},
+        "kept_content_b64": _kept(workload, hold.sha256 if hold else None),
+        "embedded": _former(workload, embedded) if embedded else None,
         "environment": {name: value for name, value in environment.items() if f"${{{name}".encode() in texts},
-        "hold": hold and hold._asdict(),
+        "hold": cast("Marker", known_fields(hold)) if hold else None,
         "hold_intact": bool(hold) and workload.is_hold_intact,
         "hold_undone": bool(hold) and not workload.is_hold_intact and workload.has_known_file,
         "seen_before": workload.was_seen,
-        "switched": switch and {"how": switch.how, "run_id": switch.run_id, "sha256": switch.new.install},
+        "switched": {"how": switch.how, "run_id": switch.run_id, "sha256": switch.new.install} if switch else None,
         "as_switched": last_switch(workload) == SWITCHED,
         "epoch": notes.epoch,
         "process": _process(workload),
         "clock": time.time(),
         "start_timeout": seconds_to_start(workload.spec, settings.start_timeout),
         "restarts": max((pod.failures(workload.container["name"]) for pod in live), default=0),
-        "java_options": _java_options(workload, environment.values()),
+        "java_options": options_in(words_of(workload.container, environment.values())),
         "objections": grave + ([] if "readinessProbe" in workload.container else [_NO_PROBE]),
         "start_command": shlex.join(
             [*workload.kubectl.command, "scale", workload.name, f"--replicas={workload.replicas_to_serve}"]
@@ -92,7 +93,7 @@ def look(workload: Workload) -> dict[str, Any]:
     }
 
 
-def _file(path: str | None, content: bytes) -> dict[str, Any]:
+def _file(path: str, content: bytes) -> File:
     return {
         "path": path, "exists": True, "content_b64": base64.b64encode(content).decode(), "sha256": sha256(content),
         "is_symlink": False, "is_mount": False, "writable": {"ok": True, "detail": ""},
@@ -103,11 +104,15 @@ def _kept(workload: Workload, wanted: str | None) -> str | None:
     return base64.b64encode(workload.text_of(wanted)).decode() if wanted else None
 
 
+def _former(workload: Workload, files: Files) -> FormerFiles:
+    return {"install_b64": _kept(workload, files.install), "runtime_b64": _kept(workload, files.runtime)}
+
+
 def _which_file(workload: Workload, key: Key) -> str:
     return f"{workload.objects[key.source]['metadata']['uid']}:{key.key}"
 
 
-def _process(workload: Workload) -> dict[str, Any]:
+def _process(workload: Workload) -> ProcessInfo:
     """Nothing tells which connections a pod has. The plan finds those to the store by the pod's address."""
     live, switch = workload.live_pods, workload.notes.switch
     starts = list(filter(None, (pod.started_at(workload.container["name"]) for pod in live)))
@@ -124,9 +129,3 @@ def _process(workload: Workload) -> dict[str, Any]:
         "sockets": [],
         "connected": [],
     }
-
-
-def _java_options(workload: Workload, values: Iterable[str]) -> list[str]:
-    """A start script may take options from any variable, such as JAVA_OPTS."""
-    container = workload.container
-    return options_in(" ".join([*container.get("command", []), *container.get("args", []), *values]))

@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 import time
 from collections.abc import Collection, Mapping
+from dataclasses import replace
 from typing import Any
 
 from ..node.files.epoch import Run
@@ -50,9 +51,10 @@ def hold(workload: Workload, run: Run, planned: Mapping[str, str]) -> None:
     vanished = {} if notes.hold else _vanished(workload, planned)
     workload.add_finalizers()
     # A switch that was cut short is undone by this hold, and no longer ends it.
-    switch = notes.switch and notes.switch._replace(hold=notes.switch.hold._replace(since=""))
+    switch = notes.switch and replace(notes.switch, hold=replace(notes.switch.hold, since=""))
     stopped = bool(notes.hold) and notes.stopped and workload.is_hold_intact
-    workload.note(hold=held, switch=switch, awaited={**notes.awaited, **vanished, **seen}, stopped=stopped)
+    awaited = {**notes.awaited, **vanished, **seen}
+    workload.note(replace(notes, hold=held, switch=switch, awaited=awaited, stopped=stopped))
     if workload.has_known_file and held.key == str(workload.install):
         if not workload.is_on_timelock:
             workload.forbid_surge()
@@ -136,7 +138,7 @@ def stop(workload: Workload, run: Run, planned: Mapping[str, str], insists: bool
             raise Refusal("hold-impossible", f"{again[0]} again and again.", _PAUSE_IT)
         workload.read_later()
     awaited = {**workload.unproved, **{pod.uid: pod.name for pod in workload.live_pods}}
-    workload.note(awaited=awaited, given_up=sorted(awaited), stopped=workload.is_hold_intact)
+    workload.note(replace(workload.notes, awaited=awaited, given_up=sorted(awaited), stopped=workload.is_hold_intact))
     require_ended(workload)
     workload.let_pods_go()
     if not insists:
@@ -150,7 +152,7 @@ def _watch(workload: Workload, run: Run, planned: Mapping[str, str]) -> None:
         hold(workload, run, planned)
         progress.watched_until = progress.watched_until or time.monotonic() + workload.settings.watch_seconds
         if is_new and not workload.has_known_file:
-            workload.note(hold=None, staged=None)
+            workload.note(replace(workload.notes, hold=None, staged=None))
             workload.forget_pods_in_sight()
             raise Refusal("config-changed", f"{progress.undoings[-1]} with another configuration.", _PAUSE_IT)
         _refuse_a_second_undoing(workload)
@@ -257,7 +259,7 @@ def try_hold(workload: Workload, run: Run) -> None:
     # An init container that fails for reasons of its own says nothing of the hold.
     alone = {one["name"]: {"containers": [one], "volumes": spec["volumes"]} for one in spec.get("initContainers", [])}
     readers = [workload.container["name"], *(name for name, one in alone.items() if mounts(one, workload.install))]
-    workload.note(stopped=False)
+    workload.note(replace(workload.notes, stopped=False))
     workload.stop.has_text = True
     workload.scale(1, held_by=None)
     sign = f"its container has not ended in {seconds} s"

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import time
+from dataclasses import replace
 from typing import Any
 
 from ..node.files.epoch import Run
@@ -93,7 +94,7 @@ def _make_pod(workload: Workload, replicas: int, place: int) -> None:
 def _rewritten(workload: Workload, run: Run) -> Refusal:
     """Hold and stop the workload again."""
     writer = writer_of(workload.objects[workload.install.source], workload.install.key)
-    workload.note(staged=None)
+    workload.note(replace(workload.notes, staged=None))
     workload.stop = Stop()
     offline.stop(workload, run, {}, insists=True)
     found = f"{writer} has rewritten {workload.install} during the start of {workload.name}."
@@ -104,11 +105,11 @@ def tidy(workload: Workload) -> None:
     """``rollout undo`` must find no revision with the gate, and a deployment no other owner of the replicas."""
     workload.let_pods_go()
     _settle_strategy(workload)
-    switch, metadata = workload.notes.switch, workload.found["metadata"]
-    if switch and not switch.served:
+    notes, metadata = workload.notes, workload.found["metadata"]
+    if notes.switch and not notes.switch.served:
         awaited = {} if workload.settings.accept_unproven else workload.unproved
-        workload.note(switch=switch._replace(served=True), awaited=awaited, former={})
-    workload.note(former={})
+        notes = replace(notes, switch=replace(notes.switch, served=True), awaited=awaited)
+    workload.note(replace(notes, former={}))
     labels = ",".join(
         f"{key}={value}" for key, value in workload.found["spec"]["selector"].get("matchLabels", {}).items()
     )

@@ -62,7 +62,7 @@ class Pod(NamedTuple):
     @property
     def is_deleted_by_force(self) -> bool:
         """Whether it would leave the API without a word from its kubelet."""
-        return self.found["metadata"].get("deletionGracePeriodSeconds") == 0
+        return bool(self.found["metadata"].get("deletionGracePeriodSeconds") == 0)
 
     @property
     def has_finalizer(self) -> bool:

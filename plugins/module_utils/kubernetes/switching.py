@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 from ..node.files.disk import sha256
@@ -28,7 +29,7 @@ def stage(
     if staged != workload.notes.staged:
         _write_runtime(workload, own)
         new = {sha256(content): content for content in (install, runtime) if content}
-        workload.note(staged=staged, kept={**workload.notes.kept, **new})
+        workload.note(replace(workload.notes, staged=staged, kept={**workload.notes.kept, **new}))
         workload.changed = True
 
 
@@ -49,7 +50,7 @@ def switch_in(workload: Workload, run: Run, looked_at: Files | None) -> None:
         raise Refusal("config-changed", found, "Nothing is to be fixed: the next run stages it anew.")
     earlier = workload.notes.switch
     leaves_embedded = not (staged.embedded or staged.from_timelock)
-    embedded = staged.source if leaves_embedded else earlier and earlier.embedded
+    embedded = staged.source if leaves_embedded else earlier.embedded if earlier else None
     _switch(workload, run, REVERSED if staged.embedded else SWITCHED, held, staged.new, embedded)
 
 
@@ -61,7 +62,7 @@ def put_back(workload: Workload, run: Run, kept: bool) -> None:
             found = f"{workload.install} is the new configuration, which a run has switched in."
             raise Refusal("config-mixed-active", found, "Leave that file, and start no pod by hand.")
         workload.changed = workload.changed or notes.staged is not None
-        workload.note(staged=None)
+        workload.note(replace(workload.notes, staged=None))
         return
     held = offline.require_held(workload)
     staying = {pod.uid for pod in workload.pods if not pod.is_deleted}
@@ -71,7 +72,7 @@ def put_back(workload: Workload, run: Run, kept: bool) -> None:
         found = f"{', '.join(going)} is not seen to have ended, and a second pod would issue the same timestamps."
         raise Refusal("node-still-running", found, offline.FENCE_IT)
     workload.forget_pods_in_sight()
-    _switch(workload, run, PUT_BACK, held, workload.own_files, notes.switch and notes.switch.embedded)
+    _switch(workload, run, PUT_BACK, held, workload.own_files, notes.switch.embedded if notes.switch else None)
 
 
 def prove_configured(workload: Workload) -> dict[str, Any]:
@@ -101,7 +102,8 @@ def _switch(workload: Workload, run: Run, how: str, held: Hold, new: Files, embe
     replicas = held.replicas if how == PUT_BACK else workload.replicas_to_serve
     if how == REVERSED or (how == PUT_BACK and not workload.is_on_timelock):
         workload.forbid_surge()
-    workload.note(switch=Switch(how, run.run_id, held, before, new, embedded, deployed, replicas))
+    switch = Switch(how, run.run_id, held, before, new, embedded, deployed, replicas)
+    workload.note(replace(workload.notes, switch=switch))
     _write_runtime(workload, new)
     workload.write(workload.install, workload.text_of(new.install))
     workload.notes = workload.notes.without_hold()

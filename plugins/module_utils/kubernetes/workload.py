@@ -14,7 +14,7 @@ import posixpath
 import re
 import time
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
 from ..node.files.disk import sha256
@@ -295,7 +295,8 @@ class Workload:
         """The files from before the hold, or from before a switch that was cut short."""
         hold, staged, now = self.notes.hold, self.notes.staged, self.files
         is_switched = hold and staged and now.runtime == staged.new.runtime
-        return Files(hold.sha256 if hold else now.install, staged.source.runtime if staged and is_switched else now[1])
+        runtime = staged.source.runtime if staged and is_switched else now.runtime
+        return Files(hold.sha256 if hold else now.install, runtime)
 
     @property
     def has_known_file(self) -> bool:
@@ -306,11 +307,11 @@ class Workload:
         """The kept or current file with this SHA-256."""
         return {**{sha256(self.content(key)): self.content(key) for key in self.keys}, **self.notes.kept}[wanted]
 
-    def note(self, **changes: Any) -> None:
-        """Change the notes, and keep the files that they name. The Secret has no owner, so nothing collects it."""
-        notes = self.notes._replace(**changes)
-        notes = notes._replace(kept={one: notes.kept.get(one) or self.text_of(one) for one in notes.needed()})
-        secret, data = self.objects.get(self.notes_name), notes.data()
+    def note(self, notes: Notes) -> None:
+        """Write the notes, and keep the files that they name. The Secret has no owner, so nothing collects it."""
+        notes = replace(notes, kept={one: notes.kept.get(one) or self.text_of(one) for one in notes.needed()})
+        secret = self.objects.get(self.notes_name)
+        data = notes.data(secret["data"] if secret else {})
         if secret is None:
             metadata = {"name": self.notes_name.partition("/")[2]}
             secret = self.kubectl.create({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": data})
@@ -332,7 +333,7 @@ class Workload:
     def keep(self, name: str) -> None:
         """Note what this field of its ``spec`` is, before a run changes it."""
         if name not in self.notes.former:
-            self.note(former={**self.notes.former, name: self.found["spec"].get(name)})
+            self.note(replace(self.notes, former={**self.notes.former, name: self.found["spec"].get(name)}))
 
     def forbid_surge(self) -> None:
         """From now on a rollout ends the only pod first, whoever sets it off."""
@@ -379,7 +380,7 @@ class Workload:
     def forget_pods_in_sight(self) -> None:
         """A pod that stays in the API until its kubelet has ended it is found by the next stop anyway."""
         shown = {pod.uid for pod in self.pods if not pod.is_deleted_by_force}
-        self.note(awaited={uid: name for uid, name in self.unproved.items() if uid not in shown})
+        self.note(replace(self.notes, awaited={uid: name for uid, name in self.unproved.items() if uid not in shown}))
 
     def _patch_pods(self, pods: Sequence[Pod], patch: Object) -> None:
         if pods:

@@ -7,8 +7,8 @@
 from __future__ import annotations
 
 import time
-from typing import Any
 
+from ..look import Sight
 from ..refusal import Refusal
 from . import offline
 from .commands.command import Command
@@ -52,7 +52,7 @@ def try_hold(node: Node) -> None:
         raise Refusal("hold-impossible", found, "Name the file that the service reads in atlasdb_config_path.")
 
 
-def _sign_of_life(node: Node, seen: dict[str, Any], command: Command) -> str | None:
+def _sign_of_life(node: Node, seen: Sight, command: Command) -> str | None:
     """What shows that the service has come up; None if its start ends without that."""
     began = last_busy = time.monotonic()
     mains: set[int] = set()

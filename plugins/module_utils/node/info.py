@@ -15,6 +15,20 @@ import shutil
 import stat
 import time
 
+from ..look import (
+    File,
+    FormerFiles,
+    HealthAnswer,
+    Marker,
+    NodeInfo,
+    Objection,
+    Reach,
+    Sight,
+    Switched,
+    Writable,
+    fault_of,
+    objection_of,
+)
 from ..refusal import Refusal
 from . import offline, staging
 from .commands.launch import predict_stop
@@ -23,7 +37,7 @@ from .failed_start.restarts import restarts_of
 from .files import disk, hold, plain_file, switching
 from .files.config_in_use import named_instead
 from .files.epoch import read_epoch
-from .files.jars_and_stores import probe_own_files
+from .files.jars_and_stores import jars_and_stores
 from .files.names import Beside
 from .moved_link import moved_link
 from .node import Node
@@ -35,7 +49,7 @@ from .service import Service
 
 def look(
     node: Node, library_paths: list[str], required_files: list[str], timelock: dict | None = None, log_path: str = ""
-) -> dict:
+) -> NodeInfo:
     """The result of node_info. Raises Refusal where it cannot look, or the service could not be stopped or started."""
     if node.service.manager == "command":
         _require_commands(node.service)
@@ -49,8 +63,8 @@ def look(
     process = node.probe.describe(seen)
     health = node.probe.health(seen)
     holders, lost = node.probe.port_holders(seen), node.probe.lost_ports(seen)
-    before = marker["seen"] if marker else (offline.kept_sight(node, seen) or {"seen": process})["seen"]
-    paths = [beside.path for beside in (node.install, node.runtime) if beside is not None]
+    noted = marker or offline.kept_sight(node, seen)
+    before = noted["seen"] if noted else process
     return {
         "files": {
             "install": _file(node.install),
@@ -76,27 +90,29 @@ def look(
             "connected_others": node.probe.connected_others(seen),
             "older_than_file": node.probe.is_older(seen, disk.changed_at(node.install.path)),
             "started_at": node.probe.started_at(seen),
-            "port_holders": [one._asdict() for one in holders],
+            "port_holders": holders,
             "lost_ports": lost,
         },
         "start_timeout": node.service.start_timeout,
         "coming": seen.state.coming,
         "clock": time.time(),
         "java_options": java_options(node.processes, seen.pids),
-        "named_instead": named_instead(node.processes, seen.pids, paths),
+        "named_instead": named_instead(node.processes, seen.pids, [beside.path for beside in node.files]),
         "objections": node.probe.objections(seen) + _of_moved_link(node, seen),
         "start_command": _how_to_start(node),
         "manager_state": seen.state.words,
         **predict_stop(node, seen),
         "health": health,
         **_course(node, seen, process, health, log_path, bool(not marker or seen.running or holders)),
-        **probe_own_files(node, seen, folders, required_files),
+        **jars_and_stores(node, seen, folders, required_files),
         "reach": _reach(node, seen, marker or record, timelock) if timelock else None,
         "python": platform.python_version(),
     }
 
 
-def _course(node: Node, seen: Look, process: dict, health: dict | None, log_path: str, is_told: bool) -> dict:
+def _course(
+    node: Node, seen: Look, process: Sight, health: HealthAnswer | None, log_path: str, is_told: bool
+) -> NodeInfo:
     """``cause``, why the node does not serve, if it ``is_told``; how its last process ``ended``; and its restarts."""
     closed = sorted(set(node.service.ports) - set(process["listening_own"]))
     what = ""
@@ -107,7 +123,7 @@ def _course(node: Node, seen: Look, process: dict, health: dict | None, log_path
     elif health is not None and not health["ok"]:
         what = health["detail"]
     restarts, began = restarts_of(node, seen, log_path)
-    course = {"restarts": restarts, "restarted_at": began if restarts else None}
+    course: NodeInfo = {"restarts": restarts, "restarted_at": began if restarts else None}
     if not (what and is_told):
         return {**course, "cause": None, "ended": seen.state.ended or None}
     cause = Cause(node, log_path)
@@ -121,10 +137,10 @@ def _course(node: Node, seen: Look, process: dict, health: dict | None, log_path
     return {**course, "cause": {"line": line, "evidence": evidence}, "ended": told.ended or None}
 
 
-def _of_moved_link(node: Node, seen: Look) -> list[dict]:
+def _of_moved_link(node: Node, seen: Look) -> list[Objection]:
     """It is not grave: the operator may go on with the new release, and once that runs the old hold does not matter."""
     moved = None if seen.running else moved_link(node, None)
-    return [{"code": moved.code, "found": moved.found, "do": moved.do, "is_grave": False}] if moved else []
+    return [objection_of(moved, False)] if moved else []
 
 
 def _how_to_start(node: Node) -> str:
@@ -134,7 +150,7 @@ def _how_to_start(node: Node) -> str:
     return "run atlasdb_start_command" if node.service.start_command else shlex.join(node.manager.start)
 
 
-def _reach(node: Node, seen: Look, marker: dict | None, timelock: dict) -> dict:
+def _reach(node: Node, seen: Look, marker: Marker | Switched | None, timelock: dict) -> Reach:
     # A node compiles what it imports at each call, and the last reading and the status do not try TimeLock.
     from .commands.as_service import Place
     from .tls.reach import reach
@@ -162,24 +178,25 @@ def _require_commands(service: Service) -> None:
             raise Refusal("probe-blind", f"{name} cannot be run on this node.", do)
 
 
-def _holds(node: Node, marker: dict, seen: Look) -> bool:
+def _holds(node: Node, marker: Marker, seen: Look) -> bool:
     """Whether the hold is intact, or was interrupted before it was in place and the original service still runs."""
     if hold.is_intact(node.install, marker):
         return True
     return hold.is_original(node.install, marker) and bool(node.probe.of_before(seen.processes, marker["seen"]))
 
 
-def _embedded(node: Node) -> dict | None:
+def _embedded(node: Node) -> FormerFiles | None:
     """The kept files from before the node's last switch to TimeLock; None if there was no such switch."""
     record = switching.read_record(node.install)
     if not record or not record.get("embedded"):
         return None
-    found = {}
-    for name, beside in (("install", node.install), ("runtime", node.runtime)):
-        sha256 = record["embedded"][name]
-        content = disk.read(beside.kept(sha256)) if beside is not None and sha256 else None
-        found[f"{name}_b64"] = base64.b64encode(content).decode() if content is not None else None
-    return found
+    install, runtime = record["embedded"]["install"], record["embedded"]["runtime"]
+    return {"install_b64": _kept(node.install, install), "runtime_b64": _kept(node.runtime, runtime)}
+
+
+def _kept(beside: Beside | None, sha256: str | None) -> str | None:
+    content = disk.read(beside.kept(sha256)) if beside is not None and sha256 else None
+    return base64.b64encode(content).decode() if content is not None else None
 
 
 def _which_file(node: Node, beside: Beside) -> str | None:
@@ -191,9 +208,9 @@ def _which_file(node: Node, beside: Beside) -> str | None:
     return f"{node.processes.boot_id()}:{status.st_dev}:{status.st_ino}"
 
 
-def _file(beside: Beside) -> dict:
+def _file(beside: Beside) -> File:
     path = beside.path
-    found = {
+    found: File = {
         "path": path, "exists": False, "error": None, "content_b64": None, "sha256": None, "mode": None, "uid": None,
         "gid": None, "is_symlink": os.path.islink(path), "is_mount": plain_file.is_mount(path),
         "writable": {"ok": False, "detail": ""},
@@ -203,7 +220,7 @@ def _file(beside: Beside) -> dict:
         status = os.stat(path) if content is not None else None
     except (Refusal, OSError) as error:
         if isinstance(error, Refusal) and error.code != "config-missing":
-            found["refusal"] = {"code": error.code, "found": error.found, "do": error.do}
+            found["refusal"] = fault_of(error)
         return {**found, "exists": os.path.lexists(path), "error": getattr(error, "found", str(error))}
     if content is None or status is None:
         return {**found, "error": f"{path} does not exist."}
@@ -216,5 +233,5 @@ def _file(beside: Beside) -> dict:
         "mode": f"{stat.S_IMODE(status.st_mode):04o}",
         "uid": status.st_uid,
         "gid": status.st_gid,
-        "writable": {"ok": False, **why_not._asdict()} if why_not else {"ok": True, "detail": ""},
+        "writable": Writable(ok=False, detail=why_not.detail, do=why_not.do) if why_not else {"ok": True, "detail": ""},
     }

@@ -10,6 +10,7 @@ import contextlib
 import os
 from dataclasses import dataclass
 
+from ..look import Sight
 from ..refusal import Refusal
 from .files import disk
 from .files.names import Beside
@@ -33,7 +34,11 @@ class Node:
     manager: Manager
     processes: Processes
     probe: Probe
-    before: dict
+    before: Sight
+
+    @property
+    def files(self) -> list[Beside]:
+        return [self.install, *([self.runtime] if self.runtime else [])]
 
     def lacks_its_container(self, look: Look) -> bool:
         """Whether the service has files of its own, which cannot be seen since it does not run."""
@@ -61,7 +66,7 @@ class Node:
         )
 
 
-def _seen_before(install: Beside) -> dict:
+def _seen_before(install: Beside) -> Sight:
     for path in (install.marker, install.switched):
         with contextlib.suppress(Refusal):  # who needs the file says what is wrong with it
             if (found := disk.read_json(path, ())) is not None:

@@ -13,6 +13,7 @@ import time
 from collections.abc import Collection, Iterable
 
 from ..addresses import Endpoints
+from ..look import AtlasdbVersion, Marker, Pid, Sight, Switched
 from ..refusal import Refusal
 from . import staging
 from .commands import kept_environment, launch
@@ -63,7 +64,7 @@ class Restarts:
         return Refusal("node-still-running", f"{self.found} Its manager says: {look.state.words}.", PAUSE_IT)
 
 
-def would_change(node: Node, stop: bool, planned: list[dict]) -> bool:
+def would_change(node: Node, stop: bool, planned: list[Pid]) -> bool:
     """Whether ``go_offline`` would hold or stop anything. Raises the same early refusals, and writes nothing."""
     marker = hold.read_marker(node.install)
     _require_staged_fits(node, marker)
@@ -73,7 +74,7 @@ def would_change(node: Node, stop: bool, planned: list[dict]) -> bool:
 
 
 def go_offline(
-    node: Node, run: Run, progress: dict, stop: bool, planned: list[dict], version: dict | None,
+    node: Node, run: Run, progress: dict, stop: bool, planned: list[Pid], version: AtlasdbVersion | None,
     restarts: Restarts | None = None,
 ) -> None:  # fmt: skip
     """Hold the node if it is not held, and with ``stop`` stop its service if it runs and wait until it is gone.
@@ -102,7 +103,7 @@ def go_offline(
         stop_service(node, seen, planned, restarts)
 
 
-def _look_before(node: Node, marker: dict | None, planned: list[dict]) -> Look:
+def _look_before(node: Node, marker: Marker | None, planned: list[Pid]) -> Look:
     """A look at the service. Raises Refusal if a hold and a stop would not do what they are for."""
     look = node.probe.look(marker["seen"] if marker else None)
     doubt = node.probe.doubt(look, planned)
@@ -111,7 +112,7 @@ def _look_before(node: Node, marker: dict | None, planned: list[dict]) -> Look:
     return look
 
 
-def kept_sight(node: Node, look: Look) -> dict | None:
+def kept_sight(node: Node, look: Look) -> Switched | None:
     """The record whose ``seen`` and ``was_running`` stand for a node that is down with the file that a run gave it.
 
     None for any other node: it is described as it is now.
@@ -127,13 +128,13 @@ def recall(node: Node, progress: dict) -> None:
         progress.update(held=True, seen=marker["seen"])
 
 
-def _require_staged_fits(node: Node, marker: dict | None) -> None:
+def _require_staged_fits(node: Node, marker: Marker | None) -> None:
     staging.require_source_unchanged(node.install, marker)
     if node.runtime is not None:
         staging.require_source_unchanged(node.runtime, None)
 
 
-def _take_again(node: Node, marker: dict, look: Look, progress: dict) -> None:
+def _take_again(node: Node, marker: Marker, look: Look, progress: dict) -> None:
     record = switching.read_record(node.install)
     switched = switching.is_done(node.install, record, (switching.SWITCHED, switching.REVERSED), marker)
     if hold.retake(node.install, marker, record["sha256"] if switched else None):
@@ -145,7 +146,7 @@ def _take_again(node: Node, marker: dict, look: Look, progress: dict) -> None:
         progress["noticed"].append(f"Process {_list(late)} had been started although the node was held.")
 
 
-def stop_service(node: Node, seen: dict, planned: list[dict] | None = None, restarts: Restarts | None = None) -> None:
+def stop_service(node: Node, seen: Sight, planned: list[Pid] | None = None, restarts: Restarts | None = None) -> None:
     """Stop the service through its manager.
 
     A stop script believes its pid file, so it is not run if that names another process. The service's proved processes
@@ -184,7 +185,7 @@ def stop_service(node: Node, seen: dict, planned: list[dict] | None = None, rest
     raise still_running(node, look, seen, f" The stop command{said}.{unproved}", restarts, do)
 
 
-def _ask_to_stop(node: Node, seen: dict, deadline: float) -> Command:
+def _ask_to_stop(node: Node, seen: Sight, deadline: float) -> Command:
     """Begin the stop command. An engine takes no note of a stop between two restarts, so that is asked again."""
     while True:
         command = Command(node.manager.stop, node.manager.folder, True, launch.launch_for_stop(node, seen.get("user")))
@@ -196,7 +197,7 @@ def _ask_to_stop(node: Node, seen: dict, deadline: float) -> Command:
         time.sleep(_LAST_POLL_SECONDS)
 
 
-def end_restarts(node: Node, seen: dict, restarts: Restarts) -> None:
+def end_restarts(node: Node, seen: Sight, restarts: Restarts) -> None:
     """Stop a held service that its manager starts over and over, as after a reboot.
 
     It may never be seen gone, or come up by itself with the next file while its socket stays down.
@@ -207,7 +208,7 @@ def end_restarts(node: Node, seen: dict, restarts: Restarts) -> None:
             stop_service(node, seen, None, restarts)
 
 
-def _is_gone(node: Node, seen: dict, command: Command, deadline: float, restarts: Restarts) -> bool:
+def _is_gone(node: Node, seen: Sight, command: Command, deadline: float, restarts: Restarts) -> bool:
     """Whether the stop command ends and the service is gone in time. Raises Refusal if it is restarted without end."""
     pause = _FIRST_POLL_SECONDS
     while time.monotonic() < deadline:
@@ -240,7 +241,7 @@ def _end_restarted(look: Look, restarts: Restarts) -> None:
         raise restarts.refusal(look)
 
 
-def _send(node: Node, seen: dict, planned: list[dict] | None, number: signal.Signals) -> None:
+def _send(node: Node, seen: Sight, planned: list[Pid] | None, number: signal.Signals) -> None:
     """Send the signal to each live process that is proved to be the service's own."""
     _signal(node, node.probe.proved(node.probe.look(seen), planned), number)
 
@@ -252,7 +253,7 @@ def _signal(node: Node, processes: Iterable[Process], number: signal.Signals) ->
                 os.kill(process.pid, number)
 
 
-def still_running(node: Node, look: Look, seen: dict, more: str, restarts: Restarts, do: str | None) -> Refusal:
+def still_running(node: Node, look: Look, seen: Sight, more: str, restarts: Restarts, do: str | None) -> Refusal:
     """The refusal for a held node that has a process. ``do`` is the advice for one that is only slow to end."""
     if node.probe.is_restarted(look, seen):
         restarts.pids += [pid for pid in [look.main or look.pids[0]] if pid not in restarts.pids]
@@ -267,7 +268,7 @@ def _still_running(node: Node, look: Look, more: str, do: str | None = None) -> 
     return Refusal("node-still-running", f"{who} alive; its manager says: {look.state.words}.{more}", do)
 
 
-def require_held(node: Node, marker: dict | None) -> dict:
+def require_held(node: Node, marker: Marker | None) -> Marker:
     """As ``hold.require_intact``, and says so if the node runs again with its old file."""
     if marker is not None and hold.is_original(node.install, marker):
         look = node.probe.look(marker["seen"])
@@ -318,7 +319,7 @@ def prove(node: Node, store: Endpoints | None, restarts: Restarts | None = None)
     ]
 
 
-def _prove_unconnected(node: Node, store: Endpoints, seen: dict) -> dict:
+def _prove_unconnected(node: Node, store: Endpoints, seen: Sight) -> dict:
     deadline = time.monotonic() + _PORT_SECONDS
     left = node.probe.connected(store)
     while left:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import time
 from typing import NamedTuple
 
+from ..look import Hashes, HealthAnswer, Marker, Rewritten, Sight, Switched
 from ..refusal import Refusal
 from . import offline, staging
 from .commands import launch, logind
@@ -19,7 +20,7 @@ from .files import disk, hold, switching
 from .files.epoch import Run
 from .files.lock import is_wanted
 from .files.names import is_hold
-from .files.rewriting import SAME, UNDONE, Rewritten, Watch
+from .files.rewriting import SAME, UNDONE, Watch
 from .managers.interface import OUT_OF_MEMORY
 from .node import Node
 from .offline import Restarts
@@ -73,7 +74,7 @@ def require_handover(handover: dict, run: Run) -> None:
 
 
 def switch_in(
-    node: Node, run: Run, effects: bool, looked_at: dict | None = None, restarts: Restarts | None = None
+    node: Node, run: Run, effects: bool, looked_at: Hashes | None = None, restarts: Restarts | None = None
 ) -> bool:
     """Put the staged files in place, and return whether that was needed.
 
@@ -130,7 +131,7 @@ def put_back(node: Node, run: Run, effects: bool, kept: bool = False, restarts: 
     return True
 
 
-def _require_hold_or_original(node: Node, marker: dict) -> None:
+def _require_hold_or_original(node: Node, marker: Marker) -> None:
     if not (hold.is_intact(node.install, marker) or hold.is_original(node.install, marker)):
         found = f"{node.install.path} has been rewritten while the node was held."
         raise Refusal("hold-impossible", found, hold.GIVE_BACK)
@@ -149,7 +150,7 @@ def prove_configured(node: Node, restarts: Restarts | None = None) -> dict:
     return {"kind": "configured", "how": record["how"], "seen_before": record["was_running"], "detail": detail}
 
 
-def _require_as_looked_at(node: Node, looked_at: dict) -> None:
+def _require_as_looked_at(node: Node, looked_at: Hashes) -> None:
     """Raise Refusal config-changed unless the files are the ones that were found to be for TimeLock."""
     for beside, sha256 in ((node.install, looked_at["install"]), (node.runtime, looked_at["runtime"])):
         current = disk.read(beside.path) if beside is not None else None
@@ -158,7 +159,7 @@ def _require_as_looked_at(node: Node, looked_at: dict) -> None:
             raise Refusal("config-changed", f"{path} is not what it was when this run looked at it.", _WHO_CHANGED_IT)
 
 
-def _another_is_staged(node: Node, record: dict) -> bool:
+def _another_is_staged(node: Node, record: Switched) -> bool:
     about = staging.read_about(node.install)
     return about is not None and about["sha256"] != record["sha256"]
 
@@ -171,7 +172,7 @@ def _patience(node: Node) -> float:
     return min(_END_SHARE * node.service.stop_timeout, _END_SECONDS)
 
 
-def _await_end(node: Node, marker: dict, effects: bool, restarts: Restarts) -> bool:
+def _await_end(node: Node, marker: Marker, effects: bool, restarts: Restarts) -> bool:
     """Wait until the processes that the service has now are gone, and return whether there was a wait.
 
     Those that were started since the stop are ended. Their successors are not waited for, since there may always be
@@ -277,7 +278,7 @@ class Starting:
     def mark_logs(self) -> None:
         """Let the cause of a failure be only what is logged from now on, also for later looks at the node."""
         self._cause.logs.mark()
-        switching.note(self._node.install, {switching.LOG_MARKS: self._cause.logs.marks})
+        switching.note(self._node.install, {"log_marks": self._cause.logs.marks})
 
     def start(self, as_login: bool = False) -> Command:
         """Launch the start command. The caller must pass it to ``await_service``."""
@@ -340,7 +341,7 @@ class Starting:
                 if not answer["ok"]:
                     _pause(began)
 
-    def _prove(self, look: Look, answer: dict | None) -> tuple[dict, _Missing | None]:
+    def _prove(self, look: Look, answer: HealthAnswer | None) -> tuple[dict, _Missing | None]:
         seen = self._node.probe.sight(look)
         listening = seen["listening_own"]
         proof = {"kind": "serving", "since_ticks": self._since, "pids": seen["pids"], "listening": listening}
@@ -375,12 +376,12 @@ class Starting:
         """Remember a service that was down at its hold, and so has not been seen before."""
         record = switching.in_place(self._node.install)
         if record and not record["was_running"]:
-            seen = {**(record.get("seen") or {}), **self._node.probe.describe(look)}
+            seen: Sight = {**(record.get("seen") or {}), **self._node.probe.describe(look)}
             switching.note(self._node.install, {"seen": seen, "was_running": True})
 
     def _undone(self) -> bool:
         self.rewritten = self._watch.rewritten()
-        return any(one.how == UNDONE for one in self.rewritten)
+        return any(one["how"] == UNDONE for one in self.rewritten)
 
     def _conclude(self, command: Command | None, missing: _Missing | None, look: Look, outcome: Outcome | None) -> None:
         """Let go of the command, and raise Refusal unless nothing is ``missing`` and the configuration is intact."""
@@ -398,7 +399,7 @@ class Starting:
         ended = f" The start command: {outcome or 'it has not ended'}." if command else ""
         told = self._cause.tell(look, command.printed() if command else "", outcome.status if outcome else None)
         said = f"Its manager says: {look.state.words}.{ended} {told.evidence}"
-        paths = " and ".join(one.path for one in self.rewritten if one.how != SAME)
+        paths = " and ".join(one["path"] for one in self.rewritten if one["how"] != SAME)
         if missing is None or undone:
             found = f"The start of {name} has rewritten {paths}, and undone what this run had put there."
             raise Refusal("config-rewritten", f"{found} {self._take_down()}" + (f" {said}" if missing else ""))

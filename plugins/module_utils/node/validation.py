@@ -13,6 +13,7 @@ import shlex
 from typing import NamedTuple
 
 from .. import masking
+from ..look import Marker
 from ..refusal import Refusal
 from .commands import kept_environment
 from .commands.as_service import Place
@@ -24,10 +25,11 @@ from .files import disk, switching
 from .files.file_view import FileView
 from .files.names import Beside
 from .node import Node
+from .processes import java
 from .processes.probe import Look
 
 _PLACEHOLDER = re.compile("%[sr%]")
-_NOT_FOR_A_SECOND_PROCESS = ("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS", "NOTIFY_SOCKET")
+_NOT_FOR_A_SECOND_PROCESS = (*java.VARIABLES, "NOTIFY_SOCKET")
 """The options may open ports that the running service has, and the socket speaks to systemd in its name."""
 
 _CORRECT_IT = "Correct atlasdb_validate_command."
@@ -53,7 +55,7 @@ def checker_of(command: str) -> list[str]:
     return words
 
 
-def validate(node: Node, marker: dict | None, command: str, new: NewFiles) -> None:
+def validate(node: Node, marker: Marker | None, command: str, new: NewFiles) -> None:
     """Raise Refusal ``config-invalid`` unless ``command`` accepts the ``new`` files, of which it gets copies."""
     words = checker_of(command)
     if node.runtime is None and "%r" in _PLACEHOLDER.findall(command):
@@ -112,7 +114,7 @@ def _run(node: Node, arguments: list[str], folder: str, launch: Launch, texts: l
     )
 
 
-def _as_the_service(node: Node, seen: Look, marker: dict | None) -> tuple[str, Launch]:
+def _as_the_service(node: Node, seen: Look, marker: Marker | None) -> tuple[str, Launch]:
     """The folder, the user and the variables of the service, which may fill the placeholders of its configuration."""
     place = Place.of(node, seen, marker or switching.read_record(node.install))
     if place.is_gone or (place.pid is not None and FileView(node.processes, place.pid).has_own_root):

@@ -12,6 +12,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ..addresses import Endpoints
+from ..look import Pid
 from ..node.files.epoch import MIGRATE, REHEARSE, RENAME, REPAIR, REVERSE, SERVER_LIST, obey, require_current
 from ..node.files.lock import WARNINGS
 from ..node.hold_trial import try_hold
@@ -48,7 +49,7 @@ def node_offline(module: AnsibleModule, result: dict[str, Any]) -> None:
     result["noticed"] = []
     node, run, state = Node.from_parameters(parameters), run_of(parameters), parameters["state"]
     stop = state == "offline"
-    planned = [{"pid": one.get("pid"), "start": one.get("start")} for one in parameters["planned"]]
+    planned = [Pid(pid=one.get("pid"), start=one.get("start")) for one in parameters["planned"]]
     if moved := moved_link(node, run.run_id, is_staged_enough=True):
         raise moved
     if module.check_mode:

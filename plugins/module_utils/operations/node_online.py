@@ -84,11 +84,11 @@ def _start(node: Node, parameters: dict[str, Any], began: float, result: dict[st
         result["proof"], moment = starting.await_service(starting.start() if is_down else None)
     finally:
         result.update(started=starting.started, changed=result["changed"] or starting.started)
-        result["rewritten"] = [one._asdict() for one in starting.rewritten]
+        result["rewritten"] = starting.rewritten
     if warning := starting.started and starting.other_user(result["proof"]):
         result[WARNINGS].append(warning)
     for one in starting.rewritten:
-        rewritten = f"has rewritten {one.path}, with {SETTINGS[one.how]} settings"
+        rewritten = f"has rewritten {one['path']}, with {SETTINGS[one['how']]} settings"
         result[WARNINGS].append(f"The start of {node.service.name} {rewritten}.")
     result["elapsed_at_proof"] = moment - began
     result["proofs"] = [result["proof"]]

@@ -10,6 +10,7 @@ import base64
 import contextlib
 import time
 from collections.abc import Callable, Mapping
+from dataclasses import replace
 from importlib import import_module
 from pathlib import Path
 from typing import Any
@@ -89,7 +90,7 @@ def _work(module: str, parameters: Parameters, check_mode: bool, runner: Runner,
             result.update(look(workload), reach=question and reach(workload, question, may_try))
             return
         if not check_mode:
-            workload.note(epoch={"service": run.service, "epoch": run.epoch, "run_id": run.run_id})
+            workload.note(replace(workload.notes, epoch=run.noted()))
         _EFFECTS[module](workload, run, parameters, result)
 
     try:

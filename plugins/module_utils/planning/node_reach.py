@@ -14,7 +14,7 @@ import json
 from collections.abc import Mapping
 from typing import Any, Callable, TypedDict
 
-from ..client_config.node_facts import NodeConfig
+from ..client_config.node_facts import NodeConfig, info_of
 from ..client_config.reading import TIMELOCK
 from ..client_config.timelock_connection import connection_of
 from ..look import NodeLook, Reach
@@ -59,7 +59,7 @@ def reach_result(
     answer, config = facts["probe"].get("reach"), facts["config"]
     if answer is None or config is None or facts["problems"]:
         return None
-    node = NodeConfig({**facts["probe"], **facts["content"]}, options)
+    node = NodeConfig(info_of(facts), options)
     is_corrected = bool(facts["anew"] and facts["anew"]["changed"])
     keeps_settings = config["shared"]["mode"] == TIMELOCK and (params["new_list"] or not is_corrected)
     install = node.install if keeps_settings or rendered is None else rendered

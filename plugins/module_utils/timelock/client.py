@@ -13,6 +13,7 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from functools import partial
+from typing import TypedDict
 
 from ..bound import LARGEST_BOUND
 from ..refusal import Refusal
@@ -38,6 +39,20 @@ _DIAGNOSIS_SECONDS = 2.0
 _REQUEST_SECONDS = 5.0
 _REQUEST_SHARE = 1 / 6
 """The part of the deadline that one request may take, if that is longer. So a longer deadline helps a slow server."""
+
+
+class ServerState(TypedDict, total=False):
+    """What a server says of itself."""
+
+    url: str  # As this client writes it.
+    reachable: bool  # Whether it has answered as TimeLock.
+    is_leader: bool | None  # None where that is not known, or each namespace has a leader of its own.
+    uuid: str | None  # Its identity.
+    clock_ahead: int | None  # By how many seconds its clock is ahead of this machine's.
+    code: str | None  # Unless it is reachable: the refusal's code.
+    error: str | None  # What it has done instead.
+    do: str | None  # The remedy.
+    leader_seen: str | None  # Only in a probe with a fresh timestamp: the URL of the leader that it sees.
 
 
 class TimeLock:
@@ -92,13 +107,11 @@ class TimeLock:
         """The URL of the server that last answered as leader."""
         return self._leader.url if self._leader else None
 
-    def nodes(self) -> list[dict]:
+    def nodes(self) -> list[ServerState]:
         """What each server says of itself, in the order listed; creates nothing.
 
-        Each has ``url``, ``reachable``, ``is_leader``, ``uuid`` and ``clock_ahead`` (None where unknown), and where it
-        did not answer as TimeLock ``code``, ``error`` and ``do`` (else None). No server need lead: none does until a
-        namespace has been asked for since the cluster started. A server that has lost its quorum goes on
-        calling itself leader. Where each namespace has a leader of its own, ``is_leader`` is None for all.
+        No server need lead: none does until a namespace has been asked for since the cluster started. A server that
+        has lost its quorum goes on calling itself leader.
 
         Raises Refusal: ``timelock-clusters-differ`` when two of the URLs lead to one server;
         ``timelock-many-leaders`` when several servers call themselves leader for longer than an election.
@@ -251,11 +264,11 @@ class TimeLock:
             if self._trying.left() or _successes(answers) >= max(1, _successes(before)):
                 yield answers
 
-    def _describe(self, answers: list[transport.Answer]) -> list[dict]:
+    def _describe(self, answers: list[transport.Answer]) -> list[ServerState]:
         one_leads = any(answer.value is not None for answer in answers)
         identity = _LEADER_UUID if one_leads else _LIFECYCLE_ID
         uuids = {answer.server: answer.value for answer in self._ask_all(identity, self._whole)}
-        nodes = []
+        nodes: list[ServerState] = []
         for answer in answers:
             reachable = answer.kind == transport.ANSWERED
             nodes.append(
@@ -356,7 +369,7 @@ class TimeLock:
         return Refusal("timelock-no-leader", found, SLOW if any(map(is_late, answers)) else None)
 
 
-def _require_distinct(nodes: list[dict]) -> None:
+def _require_distinct(nodes: list[ServerState]) -> None:
     seen: dict[str, str] = {}
     for node in nodes:
         if node["uuid"] in seen:

@@ -2,24 +2,36 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Queries a TimeLock cluster for its leader and for a namespace's timestamp and use, and fast-forwards a namespace.
-
-A probe is a result of timelock_info with a fresh timestamp.
-"""
+"""Queries a TimeLock cluster for its leader and for a namespace's timestamp and use, and fast-forwards a namespace."""
 
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
+from typing import Any, TypedDict
 
 from ..bound import out_of_range
 from ..proofs import since, stamp_now
 from ..refusal import Refusal
-from .client import TimeLock
+from .client import ServerState, TimeLock
 from .namespace import require_namespace
 
 
-def open_timelock(params: dict) -> TimeLock:
+class ClusterProbe(TypedDict, total=False):
+    """The result of timelock_info."""
+
+    nodes: list[ServerState]  # In the order of the list.
+    leader: str | None  # Its URL.
+    quorum: int  # How many servers are one.
+    namespaces: list[str]  # As they were before a fresh timestamp was asked for.
+    asked: bool  # Whether anything was asked that creates a namespace.
+    fresh_timestamp: Any  # If so, the namespace's next timestamp; else None.
+    requests: int  # How many requests were sent for it.
+    moved: bool | None  # After ``await_moved``: whether another client has taken a timestamp.
+    quiet_from: dict[str, Any]  # The stamp from which the namespace counts as idle.
+
+
+def open_timelock(params: Mapping[str, Any]) -> TimeLock:
     """The client for the options in ``arguments.TIMELOCK``; its deadline runs from now."""
     return TimeLock(
         params["servers"],
@@ -34,13 +46,8 @@ def open_timelock(params: dict) -> TimeLock:
 _STRICT = ("timelock-tls", "timelock-not-timelock")
 
 
-def probe_cluster(timelock: TimeLock, fresh_of: str | None = None) -> dict:
+def probe_cluster(timelock: TimeLock, fresh_of: str | None = None) -> ClusterProbe:
     """The cluster's state. With ``fresh_of``, this creates that namespace and consumes its next timestamp.
-
-    Returns ``nodes`` (see TimeLock.nodes; each with ``leader_seen`` too, the URL of the leader that it sees, None
-    without ``fresh_of``), ``leader`` (a URL or None), ``quorum`` (its size), ``namespaces`` (as they were before a
-    fresh timestamp was asked for), ``fresh_timestamp`` (or None), ``requests`` (how many requests were sent for it) and
-    ``asked``: whether anything was asked that creates a namespace.
 
     Raises Refusal as TimeLock does, and without ``fresh_of`` also when only a minority of the servers is not TimeLock,
     or refuses the certificate. With it, such a server is only reported: the leader's quorum has been proved, and a
@@ -48,8 +55,8 @@ def probe_cluster(timelock: TimeLock, fresh_of: str | None = None) -> dict:
     """
     nodes = timelock.nodes()
     for node in nodes:
-        if fresh_of is None and node["code"] in _STRICT:
-            raise Refusal(node["code"], f"{node['url']} {node['error']}.", node["do"])
+        if fresh_of is None and (code := node["code"] or "") in _STRICT:
+            raise Refusal(code, f"{node['url']} {node['error']}.", node["do"])
     namespaces = timelock.namespaces()
     number = None
     seen = {}
@@ -72,12 +79,12 @@ def probe_cluster(timelock: TimeLock, fresh_of: str | None = None) -> dict:
     }
 
 
-def clocks_ahead(seen: dict) -> dict[str, int]:
+def clocks_ahead(seen: Mapping[str, Any]) -> dict[str, int]:
     """By its URL, the seconds that each server of the probe ``seen`` is ahead of this machine, if it told its clock."""
     return {node["url"]: node["clock_ahead"] for node in seen["nodes"] if node["clock_ahead"] is not None}
 
 
-def bring_above(timelock: TimeLock, namespace: str, timestamp: int, check_mode: bool = False) -> dict:
+def bring_above(timelock: TimeLock, namespace: str, timestamp: int, check_mode: bool = False) -> dict[str, Any]:
     """Make ``namespace`` issue only timestamps above ``timestamp``; where it already does, nothing is sent.
 
     Returns ``changed``; ``before``, the fresh timestamp found, and ``fresh_timestamp``, the last of two read back (both
@@ -116,7 +123,7 @@ _FIRST_PAUSE = 0.03
 _LONGEST_PAUSE = 1.0
 
 
-def await_moved(probe: Callable[[], dict], earlier: dict, seconds: float) -> dict:
+def await_moved(probe: Callable[[], ClusterProbe], earlier: ClusterProbe, seconds: float) -> ClusterProbe:
     """Call ``probe`` for up to ``seconds``, until another client has taken a timestamp since the probe ``earlier``.
 
     Returns the last probe, with ``moved`` saying whether that happened. Counting restarts when the leader changes,
@@ -137,7 +144,7 @@ def await_moved(probe: Callable[[], dict], earlier: dict, seconds: float) -> dic
         pause = min(2 * pause, _LONGEST_PAUSE)
 
 
-def wait_until_idle(earlier: dict, seconds: float) -> None:
+def wait_until_idle(earlier: ClusterProbe, seconds: float) -> None:
     """Sleep until ``seconds`` after the start of the idle period in the probe ``earlier``.
 
     Raises Refusal ``timelock-not-quiet`` if the elapsed time is unknown.
@@ -149,12 +156,12 @@ def wait_until_idle(earlier: dict, seconds: float) -> None:
     time.sleep(max(0.0, seconds - passed))
 
 
-def is_idle(earlier: dict, later: dict) -> bool:
+def is_idle(earlier: Mapping[str, Any], later: Mapping[str, Any]) -> bool:
     """Whether the timestamps of two probes follow each other under one leader, so that nobody else has taken any."""
-    return earlier["leader"] == later["leader"] and later["fresh_timestamp"] == earlier["fresh_timestamp"] + 1
+    return bool(earlier["leader"] == later["leader"] and later["fresh_timestamp"] == earlier["fresh_timestamp"] + 1)
 
 
-def require_idle(earlier: dict, later: dict) -> None:
+def require_idle(earlier: ClusterProbe, later: ClusterProbe) -> None:
     """Raise Refusal ``timelock-not-quiet`` if the leader changed or anybody took a timestamp between the two probes.
 
     A new leader skips up to 1,000,000 timestamps, which would hide those that others took.
@@ -176,7 +183,7 @@ PROVED_FOR = {
 }
 
 
-def proved_for(params: dict) -> dict:
+def proved_for(params: Mapping[str, Any]) -> dict[str, object]:
     """The fields that a proof must name; empty if no proof is wanted. Raises ValueError if only some are given."""
     given = {name: params[name] for name in PROVED_FOR if params[name] is not None}
     if given and len(given) < len(PROVED_FOR):
@@ -184,7 +191,9 @@ def proved_for(params: dict) -> dict:
     return given
 
 
-def proof_of(timelock: TimeLock, namespace: str, given: dict, fresh: int | None, taken: dict | None) -> dict | None:
+def proof_of(
+    timelock: TimeLock, namespace: str, given: Mapping[str, object], fresh: int | None, taken: object
+) -> dict[str, object] | None:
     """The proof, or None if none was wanted or nothing was asked. ``taken`` was stamped before ``fresh`` was read."""
     if not given or fresh is None:
         return None

@@ -53,7 +53,7 @@ def require_requests() -> None:
         fault = "is missing"
     # An older one would go past _Over, and connect by itself.
     elif not hasattr(HTTPAdapter, "get_connection_with_tls_context") or not hasattr(urllib3.HTTPResponse, "read1"):
-        fault = f"is too old ({requests.__version__}, with urllib3 {urllib3.__version__})"
+        fault = f"is too old ({vars(requests)['__version__']}, with urllib3 {vars(urllib3)['__version__']})"
     else:
         return
     raise Refusal(

@@ -68,7 +68,7 @@ class Answer:
     server: Server
     kind: str
     words: str
-    value: object = None
+    value: Any = None
     target: Server | None = None
     status: int | None = None
     clock_ahead: int | None = None

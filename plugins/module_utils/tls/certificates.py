@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import contextlib
 import re
+from collections.abc import Hashable
 from typing import NamedTuple
 
 from . import der
@@ -42,8 +43,8 @@ class Certificate(NamedTuple):
     """``issuer`` and ``subject`` are equal where Java takes two names for the same; ``key`` is its key's algorithm."""
 
     encoded: bytes
-    issuer: tuple
-    subject: tuple
+    issuer: Hashable
+    subject: Hashable
     key: str
 
 
@@ -135,7 +136,7 @@ def _public_key(info: Element) -> str:
     return algorithm
 
 
-def _name(name: Element) -> tuple:
+def _name(name: Element) -> Hashable:
     return tuple(frozenset(map(_part_of_name, parts.of(der.SET).fields())) for parts in name.sequence())
 
 

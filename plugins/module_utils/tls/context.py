@@ -14,7 +14,7 @@ from __future__ import annotations
 import ssl
 import sys
 import time
-from typing import Any
+from typing import Any, Mapping
 
 from . import der
 from .certificates import DSA, EC, RSA, RSA_PSS, algorithm_of
@@ -26,6 +26,9 @@ PARTIAL_CHAIN, NO_CHECK_TIME = 0x80000, 0x200000
 
 NO_AUTHORITY = (2, 7, 18, 19, 20, 21)
 """OpenSSL's X509_V_ERR_* for a chain that leads to no trusted certificate."""
+
+Decoded = Mapping[str, Any]
+"""A certificate as ``ssl`` gives it."""
 
 _VERIFY_CODES = {"certificate is not yet valid": 9, "certificate has expired": 10}
 """OpenSSL's X509_V_ERR_*. 1 is that of any other fault."""
@@ -89,7 +92,7 @@ def _check_chain(connection: Any) -> None:
             raise error
 
 
-def _fault(certificate: bytes, said: dict, is_trusted: bool) -> str | None:
+def _fault(certificate: bytes, said: Decoded, is_trusted: bool) -> str | None:
     signed, signature, _value = der.only(certificate).sequence(3)
     identifier, key = [field for field in signed.fields() if field.tag == der.SEQUENCE][4].sequence(2)
     if _is_weak(algorithm_of(identifier)[0], key.bits()):

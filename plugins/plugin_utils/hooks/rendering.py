@@ -11,13 +11,14 @@ from ansible.plugins.loader import lookup_loader
 
 from ...module_utils import sizes
 from ...module_utils.client_config.redaction import redact
+from ...module_utils.look import NodeLook, Rendered
 from ...module_utils.refusal import Refusal
 
 
 class Rendering:
     """List this mixin before the action's base class."""
 
-    def rendering(self, params: dict, task_vars: dict) -> dict:
+    def rendering(self, params: dict, task_vars: dict) -> Rendered:
         """The ``text`` of the option template, and what it was made ``of``. Raises Refusal ``config-template``.
 
         The one in the option looked is used again, since a template may give another text each time.
@@ -28,7 +29,8 @@ class Rendering:
         # The template gets the complete URLs that the run uses, even if the inventory abbreviates them.
         servers = {"timelock_server_urls": params["timelock"]["servers"]} if params["timelock"] else {}
         made_of = {"template": template, **servers}
-        earlier = (params["looked"] or {}).get("content", {}).get("rendering") or {}
+        looked: NodeLook = params["looked"] or {}
+        earlier = looked.get("content", {}).get("rendering") or {}
         if earlier.get("of") == made_of:
             return earlier
         lookup = lookup_loader.get("ansible.builtin.template", loader=self._loader, templar=self._templar)

@@ -16,16 +16,9 @@ from collections.abc import Iterator
 from typing import Any
 from urllib.parse import urlsplit
 
+from ...node.processes.health import port_of
 from ...node.tls.client_ssl import MAY_FAIL, UNCHECKED, ClientSsl, Finding, Trust
-from ...node.tls.reach import (
-    TLS_CODE,
-    client_context,
-    failed_handshake,
-    ping,
-    port_of,
-    unknown_authority,
-    wrong_certificate,
-)
+from ...node.tls.reach import TLS_CODE, client_context, failed_handshake, ping, unknown_authority, wrong_certificate
 from ...tls.context import NO_AUTHORITY
 
 FAREWELL = bytes([21, 3, 3, 0, 2, 2, 40])

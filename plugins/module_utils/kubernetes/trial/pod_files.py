@@ -20,8 +20,8 @@ from ..mounts import Key, is_within, mount_of, path_in_volume, sources_of, volum
 from ..workload import Workload
 
 FILE, FOLDER, MISSING, DENIED = "file", "folder", "missing", "denied"
-WITHHELD, IRREGULAR, UNKNOWN = "withheld", "irregular", "unknown"
-"""What is at a path. A file is withheld if it can be read, and may have a key that is not to be printed."""
+WITHHELD, UNKNOWN = "withheld", "unknown"
+"""What is at a path; anything else is irregular. A file is withheld if it may have a key that is not to be printed."""
 
 LARGEST = 2 << 20
 

@@ -12,11 +12,12 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ...look import Reach
 from ...node.processes.java import DETOUR
 from ...node.tls.client_ssl import MAY_FAIL, STORE_CODE, UNCHECKED, Finding, read_stores
 from ...node.tls.reach import ROUTE_CODE
 from ...refusal import Refusal
-from ..environment import environment_of
+from ..environment import environment_of, words_of
 from ..kubectl import Object
 from ..mounts import is_within
 from ..workload import Workload
@@ -30,7 +31,7 @@ _LATER = "step 1 tries that, if the login may"
 _NO_RIGHT = "the login may neither run a command in a pod, nor make a pod or an ephemeral container"
 
 
-def reach(workload: Workload, question: Mapping[str, Any], may_try: bool) -> dict[str, Any]:
+def reach(workload: Workload, question: Mapping[str, Any], may_try: bool) -> Reach:
     """The result ``reach`` of node_info, for its option ``timelock``. Without ``may_try`` only objects are read."""
     settings = json.loads(question["ssl_json"])
     paths = {key: path for key in _LOGGED if (path := settings.get(key) or "").startswith("/") and "${" not in path}
@@ -41,16 +42,11 @@ def reach(workload: Workload, question: Mapping[str, Any], may_try: bool) -> dic
     spec = pod.spec if pod else workload.spec
     container: Object = next((one for one in spec["containers"] if one["name"] == workload.container["name"]), {})
     seen.trees = {path: tree for path in stores if (tree := mounted_at(workload, spec, container, path))}
-    seen.detours = _detours(workload, container)
+    words = words_of(container, (one.value for one in environment_of(workload).values()))
+    seen.detours = {found[1] for found in re.finditer(f"-D({DETOUR.pattern})", words)}
     if not (pod and container):
         return seen.judged(settings, "no pod serves")
     return seen.judged(settings, seen.try_in(places(workload, pod, container, stores)) if may_try else _LATER)
-
-
-def _detours(workload: Workload, container: Object) -> set[str]:
-    values = [one.value for one in environment_of(workload).values()]
-    text = " ".join([*container.get("command", []), *container.get("args", []), *values])
-    return {found[1] for found in re.finditer(f"-D({DETOUR.pattern})", text)}
 
 
 class _Seen:
@@ -117,7 +113,7 @@ class _Seen:
             *(["have the files of timelock_client_ssl"] if self._stores.keys() - self.trees.keys() else []),
         ]
 
-    def judged(self, settings: dict[str, str], why_unknown: str) -> dict[str, Any]:
+    def judged(self, settings: dict[str, str], why_unknown: str) -> Reach:
         """What is not sure is no sure failure."""
         unknown = self._unknown()
         unseen = f"whether the pods {', and '.join(unknown)}: {why_unknown}" if unknown else "a store behind a link"
@@ -131,10 +127,10 @@ class _Seen:
         for url, attempt in self._attempts.items():
             found = attempt.finding(read)
             is_unsure = found and (self._route_doubt if found.code == ROUTE_CODE else doubts)
-            servers[url] = found and (_unsure(found) if is_unsure else found)._asdict()
+            servers[url] = (_unsure(found) if is_unsure else found).as_data() if found else None
         doubts += [f"the service's own route to TimeLock: {self._route_doubt}"] if self._route_doubt else []
         findings += [Finding(UNCHECKED, STORE_CODE, one) for one in (*([unseen] if unknown else []), *doubts)]
-        told = [one._asdict() for one in dict.fromkeys(findings)]
+        told = [one.as_data() for one in dict.fromkeys(findings)]
         return {"findings": told, "servers": servers, "detours": sorted(self.detours)}
 
 

@@ -13,8 +13,9 @@ import os
 import select
 import signal
 from dataclasses import dataclass
-from typing import Any, Callable
+from typing import Callable, TypeVar, cast
 
+from ...look import Marker, Switched, User
 from ..files.file_view import FileView
 from ..node import Node
 from ..processes import linux_namespaces
@@ -23,6 +24,7 @@ from ..processes.procfs import Processes
 from ..processes.sockets import resolve
 
 _CONTAINER_SECONDS = 30
+_Result = TypeVar("_Result")
 
 
 class OutOfReach(Exception):
@@ -33,17 +35,17 @@ class OutOfReach(Exception):
 class Place:
     """Where a service runs.
 
-    ``pid`` is its main process, ``user`` is from ``Processes.user``, and ``folder`` is its working directory. Each is
+    ``pid`` is its main process, ``user`` is that of it, and ``folder`` is its working directory. Each is
     None where it is not known. ``is_gone``: it had a container, which does not run now.
     """
 
     pid: int | None
-    user: dict | None
+    user: User | None
     folder: str | None
     is_gone: bool = False
 
     @classmethod
-    def of(cls, node: Node, seen: Look, marker: dict | None) -> Place:
+    def of(cls, node: Node, seen: Look, marker: Marker | Switched | None) -> Place:
         """The place of the processes that were ``seen``. Of a held node, the ``marker`` remembers the user."""
         main = sorted(seen.state.main & set(seen.pids))
         if not main:
@@ -86,7 +88,7 @@ class Place:
                     raise OutOfReach(f"the service has {what} of its own, which only root can enter")
 
 
-def run_in(place: Place, work: Callable[[], Any], seconds: float) -> Any:
+def run_in(place: Place, work: Callable[[], _Result], seconds: float) -> _Result:
     """The result of ``work``, which JSON must be able to hold, from a child process that has entered ``place``.
 
     The child may be unable to read Python's files, so ``work`` must import nothing. Raises OutOfReach, also if the work
@@ -108,7 +110,7 @@ def run_in(place: Place, work: Callable[[], Any], seconds: float) -> Any:
     outcome = json.loads(told) if told else {"why": f"the check did not end within {seconds:g} s"}
     if "why" in outcome:
         raise OutOfReach(outcome["why"])
-    return outcome["result"]
+    return cast("_Result", outcome["result"])
 
 
 def resolve_for(node: Node, seen: Look, endpoints: list[str]) -> set[str]:
@@ -116,7 +118,7 @@ def resolve_for(node: Node, seen: Look, endpoints: list[str]) -> set[str]:
     return set(in_container_of(Place.of(node, seen, None), lambda: sorted(resolve(endpoints))))
 
 
-def in_container_of(place: Place, work: Callable[[], Any]) -> Any:
+def in_container_of(place: Place, work: Callable[[], _Result]) -> _Result:
     """The result of ``work``, as in run_in. It runs on the host if ``place`` is no container, or cannot be entered."""
     processes = Processes()
     if place.pid and (FileView(processes, place.pid).is_apart or processes.is_apart(place.pid, "net")):
@@ -126,7 +128,7 @@ def in_container_of(place: Place, work: Callable[[], Any]) -> Any:
     return work()
 
 
-def _outcome(place: Place, work: Callable[[], Any]) -> dict:
+def _outcome(place: Place, work: Callable[[], object]) -> dict[str, object]:
     try:
         place.enter()
         return {"result": work()}

@@ -17,17 +17,16 @@ import contextlib
 import os
 import re
 import resource
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from ... import masking
+from ...look import Heritage, Switched
 from ...refusal import Refusal
 from ..files import disk
 from ..node import Node
 from ..processes.probe import Look
 from .program import Setting
 
-IN_RECORD = "heritage"
-"""The key of the part without secrets, in the record of the switch."""
 _LIMITS = {
     "cpu time": resource.RLIMIT_CPU, "file size": resource.RLIMIT_FSIZE, "data size": resource.RLIMIT_DATA,
     "stack size": resource.RLIMIT_STACK, "core file size": resource.RLIMIT_CORE, "processes": resource.RLIMIT_NPROC,
@@ -99,8 +98,8 @@ def is_own(path: str) -> bool:
     return _owner(path) == os.geteuid() and not os.path.islink(path)
 
 
-def _read(path: str, keys: tuple[str, ...] = (*Setting._fields, "own_pid_file")) -> dict[str, Any] | None:
-    return disk.read_json(path, keys) if is_own(path) else None
+def _read(path: str) -> Heritage | None:
+    return disk.read_json(path, (*Setting._fields, "own_pid_file")) if is_own(path) else None
 
 
 def _in_memory(node: Node) -> str:
@@ -108,14 +107,15 @@ def _in_memory(node: Node) -> str:
     return f"{folder}/atlasdb-timelock-heritage-{disk.sha256(os.fsencode(node.install.path))[:16]}"
 
 
-def _kept(node: Node) -> dict[str, Any] | None:
+def _kept(node: Node) -> Heritage | None:
     if (kept := _read(node.install.heritage)) is not None:
         return kept
-    lasting = (_read(node.install.switched, ()) or {}).get(IN_RECORD)
+    record: Switched | None = disk.read_json(node.install.switched, ()) if is_own(node.install.switched) else None
+    lasting = record.get("heritage") if record else None
     return (_read(_in_memory(node)) or lasting) if lasting else None
 
 
-def without_secrets(node: Node) -> dict[str, Any] | None:
+def without_secrets(node: Node) -> Heritage | None:
     """What was kept, without the variables that may be secrets; None if nothing was."""
     kept = _kept(node)
     if kept is None:
@@ -131,7 +131,7 @@ def recall(node: Node) -> Environment | None:
     kept = _kept(node)
     if kept is None:
         return None
-    limits = [tuple(limit) for limit in kept["limits"]]
+    limits = [(which, soft, hard) for which, soft, hard in kept["limits"]]
     return Environment(Setting(kept["environment"], limits, kept["umask"]), kept["own_pid_file"])
 
 

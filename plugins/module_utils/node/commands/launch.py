@@ -14,7 +14,7 @@ import shlex
 import shutil
 from typing import NamedTuple
 
-from ...refusal import Refusal
+from ...look import AfterStop, Remedy, User
 from ..files import disk
 from ..node import Node
 from ..processes.probe import Look
@@ -65,13 +65,13 @@ class Launch(NamedTuple):
     ``opens_session`` it leaves only after its start: outside a session, su opens one, which may take it along.
     """
 
-    user: dict | None = None
+    user: User | None = None
     setting: Setting | None = None
     scope: str | None = None
     opens_session: bool = False
 
 
-def launch_for_start(node: Node, user: dict | None, as_login: bool = False) -> Launch:
+def launch_for_start(node: Node, user: User | None, as_login: bool = False) -> Launch:
     """How to run the start command of a service that ran as ``user``; ``as_login``: even if that user might."""
     if node.manager.start_ends:
         return Launch(scope=node.service.name if node.manager.start_leaves_a_monitor else None)
@@ -81,7 +81,7 @@ def launch_for_start(node: Node, user: dict | None, as_login: bool = False) -> L
     return Launch(user if as_user else None, setting, node.service.name, as_login or bool(_SU.search(scripts)))
 
 
-def launch_for_stop(node: Node, user: dict | None) -> Launch:
+def launch_for_stop(node: Node, user: User | None) -> Launch:
     """How to run the stop command: as the login, with the service's variables, which its script may need as well."""
     left = None if node.manager.start_ends else kept_environment.recall(node)
     if left is None:
@@ -95,7 +95,7 @@ def wants_root(node: Node, launch: Launch, printed: str | None) -> bool:
     return guessed and (printed is None or bool(_WANTS_ROOT.search(printed)))
 
 
-def _is_login(user: dict | None) -> bool:
+def _is_login(user: User | None) -> bool:
     return user is None or user["uid"] == os.geteuid()
 
 
@@ -124,13 +124,11 @@ def _script(path: str) -> list[str]:
     """The text of the file, if it is a script or a part of one."""
     if path.startswith(("/proc/", "/sys/", "/dev/")):
         return []
-    with contextlib.suppress(Refusal):  # it is a folder, or cannot be read
-        if disk.read(path, 2) == b"#!" or path.endswith((".sh", "functions")):
-            return [_SAYS_NOTHING.sub("", (disk.read(path, _SCRIPT_BYTES) or b"").decode("utf-8", "replace"))]
-    return []
+    is_script = disk.peek(path, 2) == "#!" or path.endswith((".sh", "functions"))
+    return [_SAYS_NOTHING.sub("", text)] if is_script and (text := disk.peek(path, _SCRIPT_BYTES)) else []
 
 
-def _setting(left: Environment, user: dict | None, as_user: bool, scripts: str) -> Setting:
+def _setting(left: Environment, user: User | None, as_user: bool, scripts: str) -> Setting:
     had = {name: _AGENT.sub("", value) for name, value in _lasting(left.setting.environment).items()}
     # The client of another manager may find that by the login's variables.
     delegates = not as_user and bool(_DELEGATES.search(scripts))
@@ -153,15 +151,15 @@ def _steers_root(name: str) -> bool:
     return bool(_STEERS_ROOT.fullmatch(name))
 
 
-def predict_stop(node: Node, probe: Look) -> dict:
+def predict_stop(node: Node, probe: Look) -> AfterStop:
     """What the manager predicts of a stop, with what a start from this login adds to that: ``not_carried``."""
     found = node.manager.after_stop()
     why_not = found["why_not_startable"] or _why_not(node)
     return {**found, "why_not_startable": why_not, "not_carried": _not_carried(node, probe)}
 
 
-def _why_not(node: Node) -> dict | None:
-    """A refusal's ``found`` and ``do`` if the service would end with the login that starts it; else None."""
+def _why_not(node: Node) -> Remedy | None:
+    """Set if the service would end with the login that starts it."""
     if node.manager.start_ends or logind.can_leave_login() or not logind.ends_at_logout(os.getpid()):
         return None
     if _DELEGATES.search(_scripts(node.manager.start)):
@@ -212,9 +210,5 @@ def _is_above(limit: int, other: int) -> bool:
 
 
 def _of_its_group(group: str) -> list[str]:
-    lost = []
-    for name in ("memory.max", "cpu.max") if group != logind.control_group_of(os.getpid()) else ():
-        with contextlib.suppress(Refusal):  # it cannot be read
-            if (disk.read(f"/sys/fs/cgroup{group}/{name}") or b"")[:1].isdigit():
-                lost.append(f"{name} of its control group")
-    return lost
+    names = ("memory.max", "cpu.max") if group != logind.control_group_of(os.getpid()) else ()
+    return [f"{name} of its control group" for name in names if disk.peek(f"/sys/fs/cgroup{group}/{name}", 1).isdigit()]

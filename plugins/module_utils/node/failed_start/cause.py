@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import contextlib
-import glob
 import os
 import re
 from collections.abc import Mapping
@@ -104,8 +103,8 @@ class Cause:
     def _how_it_ended(self, probe: Look, began: float) -> str:
         gone = self._seen - set(probe.pids)
         for path in () if probe.running else probe.state.pid_files:
-            with contextlib.suppress(Refusal, ValueError):  # it names no process
-                gone.add(int(disk.read(path) or b""))
+            with contextlib.suppress(ValueError):  # it names no process
+                gone.add(int(disk.peek(path)))
         return OUT_OF_MEMORY if gone and gone & killed_for_memory(max(self.logs.since, began)) else self._ended
 
     def _full_disk(self, probe: Look) -> str:
@@ -120,10 +119,7 @@ class Cause:
         """Those of the configuration in all its versions, of the start command, the environment and the health URL."""
         texts = list(self._node.manager.start)
         texts.append(" ".join(texts))
-        for beside in filter(None, (self._node.install, self._node.runtime)):
-            for path in (beside.path, *glob.glob(glob.escape(beside.kept("")) + "*")):
-                with contextlib.suppress(Refusal):  # then the service has not read it either
-                    texts.append((disk.read(path) or b"").decode("utf-8", "replace"))
+        texts += [disk.peek(path) for beside in self._node.files for path in (beside.path, *beside.all_kept())]
         sent = {value.rpartition(" ")[2] for value in self._node.service.health_headers.values()}
         sent.add(self._node.service.health_login.partition(":")[2])
         return sent.union(*map(masking.secrets_in, texts), *map(masking.secrets_in_environment, self._environments))

@@ -49,7 +49,7 @@ class Logs:
 
     def __init__(self, node: Node, log_path: str):
         self.places = [place for place in (log_path, node.manager.log_folder) if place]
-        noted = (switching.read_record(node.install) or {}).get(switching.LOG_MARKS)
+        noted = (switching.read_record(node.install) or {}).get("log_marks")
         self.marks = Marks(*noted) if noted else None
         self._node = node
         self._filled: set[str] = set()

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import os
 
+from ...look import NamedInstead
 from ...refusal import Refusal
 from ..processes.procfs import Processes
 from . import disk
@@ -18,17 +19,15 @@ from .file_view import FileView, mounts_of
 
 _CONFIGURATIONS = (".yml", ".yaml", ".json")
 _BACKUPS = (".bak", ".backup", ".old", ".orig", ".save", ".copy", ".rpmsave", ".rpmnew", ".dpkg-old", ".dpkg-dist", "~")
-_STORE = b"keyValueService"
 _READ_BYTES = 1 << 20
 _SLACK = 1.0
 """Seconds by which the times of a file and of a process may be off."""
 
 
-def named_instead(processes: Processes, pids: list[int], paths: list[str]) -> list[dict]:
+def named_instead(processes: Processes, pids: list[int], paths: list[str]) -> list[NamedInstead]:
     """For each of ``paths`` that no process names: the file of a similar name that one does name.
 
-    An entry has ``path``, ``named`` and ``is_backup``. A path that is no backup may be right all the same, since a
-    start script may make the named file from it.
+    A path that is no backup may be right all the same, since a start script may make the named file from it.
     """
     views = [FileView(processes, pid) for pid in pids]
     named = [(view, name) for view in views for name in view.named()]
@@ -109,12 +108,12 @@ def _of_the_container(view: FileView, path: str) -> Refusal:
 def _baked(processes: Processes, pid: int, own: set[int], path: str) -> Refusal | None:
     """The refusal for a container that names a configuration of AtlasDB, which its start has not made from ``path``."""
     view = FileView(processes, pid)
-    if any(_leads_to(view, name, path) for name in view.named()) or _STORE not in _text(path):
+    if any(_leads_to(view, name, path) for name in view.named()) or not _has_store(path):
         return None
     began = min(map(processes.started_at, filter(None, map(processes.get, own))), default=0.0)
     for name in sorted(view.named()):
         reached = view.reached(name)
-        if _is_configuration(view, name) and _STORE in _text(reached) and disk.changed_at(reached) < began - _SLACK:
+        if _is_configuration(view, name) and _has_store(reached) and disk.changed_at(reached) < began - _SLACK:
             found = (
                 f"The service in its container reads {name}. That file is not {path}, and is not made from it at a"
                 " start."
@@ -125,11 +124,8 @@ def _baked(processes: Processes, pid: int, own: set[int], path: str) -> Refusal 
     return None
 
 
-def _text(path: str) -> bytes:
-    try:
-        return disk.read(path, _READ_BYTES) or b""
-    except Refusal:
-        return b""
+def _has_store(path: str) -> bool:
+    return "keyValueService" in disk.peek(path, _READ_BYTES)
 
 
 def _mount_it(path: str) -> str:

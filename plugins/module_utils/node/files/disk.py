@@ -16,8 +16,9 @@ import hashlib
 import json
 import os
 import stat
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
+from typing import Any
 
 from ... import sizes
 from ...refusal import Refusal
@@ -149,6 +150,14 @@ def read(path: str, most: int = -1) -> bytes | None:
         raise Refusal("config-missing", f"{path} cannot be read: {error.strerror}.") from error
 
 
+def peek(path: str, most: int = -1) -> str:
+    """What ``read`` gives, as text; empty if there is no such file, or it cannot be read."""
+    try:
+        return (read(path, most) or b"").decode("utf-8", "replace")
+    except Refusal:
+        return ""
+
+
 def changed_at(path: str) -> float:
     """The Unix time when the file at this path was last changed or replaced; 0 if there is no file.
 
@@ -160,7 +169,7 @@ def changed_at(path: str) -> float:
         return 0.0
 
 
-def read_json(path: str, keys: tuple) -> dict | None:
+def read_json(path: str, keys: tuple) -> Any:
     """One of the collection's own files; None if there is none. Raises Refusal config-changed if ``keys`` are not in
     it."""
     data = read(path)
@@ -220,7 +229,7 @@ def write(path: str, data: bytes, ownership: Ownership) -> None:
     move(unfinished, path)
 
 
-def write_json(path: str, value: dict) -> None:
+def write_json(path: str, value: Mapping) -> None:
     write(path, (json.dumps(value, indent=1, sort_keys=True) + "\n").encode(), private())
 
 

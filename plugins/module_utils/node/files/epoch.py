@@ -6,9 +6,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from dataclasses import dataclass
 
+from ...look import Epoch
 from ...refusal import Refusal
 from . import disk
 from .names import Beside
@@ -27,12 +27,12 @@ class Run:
     operator: str
     playbook: str = MIGRATE
 
+    def noted(self) -> Epoch:
+        return {"service": self.service, "epoch": self.epoch, "run_id": self.run_id}
 
-def read_epoch(beside: Beside) -> dict | None:
-    """``{"service", "epoch", "run_id"}`` of the run that this node obeyed last; None if there was none.
 
-    It also has that run's ``playbook``, once the run has come to hold the node.
-    """
+def read_epoch(beside: Beside) -> Epoch | None:
+    """The run that this node obeyed last; None if there was none. It has a playbook once it has held the node."""
     return disk.read_json(beside.epoch, ("service", "epoch", "run_id"))
 
 
@@ -41,7 +41,7 @@ def require_current(beside: Beside, run: Run) -> bool:
     return is_new_run(read_epoch(beside), run, beside.path)
 
 
-def is_new_run(found: Mapping | None, run: Run, where: str) -> bool:
+def is_new_run(found: Epoch | None, run: Run, where: str) -> bool:
     """The same, given the epoch that was ``found`` for the configuration ``where``."""
     if found is None:
         return True
@@ -67,5 +67,5 @@ def obey(beside: Beside, run: Run, holds: bool = False) -> None:
     Only a call that ``holds`` the node is told the run's playbook.
     """
     if require_current(beside, run) or (holds and "playbook" not in (read_epoch(beside) or {})):
-        named = {"playbook": run.playbook} if holds else {}
-        disk.write_json(beside.epoch, {"service": run.service, "epoch": run.epoch, "run_id": run.run_id, **named})
+        epoch: Epoch = {**run.noted(), "playbook": run.playbook} if holds else run.noted()
+        disk.write_json(beside.epoch, epoch)

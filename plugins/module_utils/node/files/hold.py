@@ -15,6 +15,7 @@ import json
 import shlex
 import time
 
+from ...look import Marker, Sight
 from ...refusal import Refusal
 from . import disk
 from .epoch import MIGRATE, REHEARSE, RENAME, REPAIR, REVERSE, SERVER_LIST, Run
@@ -74,24 +75,24 @@ def _quoted(text: str) -> str:
     return f'"{"".join(escaped)}"'
 
 
-def read_marker(beside: Beside) -> dict | None:
+def read_marker(beside: Beside) -> Marker | None:
     """The marker of a held node; None if it is not held."""
     return disk.read_json(beside.marker, _KEYS)
 
 
-def is_intact(beside: Beside, marker: dict) -> bool:
+def is_intact(beside: Beside, marker: Marker) -> bool:
     """Whether the hold is in place and unchanged."""
     current = disk.read(beside.path)
     return current is not None and disk.sha256(current) == marker["hold_sha256"]
 
 
-def is_original(beside: Beside, marker: dict) -> bool:
+def is_original(beside: Beside, marker: Marker) -> bool:
     """Whether the configuration file has the content that it had before the hold."""
     current = disk.read(beside.path)
     return current is not None and disk.sha256(current) == marker["sha256"]
 
 
-def require_intact(beside: Beside, marker: dict | None) -> dict:
+def require_intact(beside: Beside, marker: Marker | None) -> Marker:
     """The marker. Raises Refusal proof-missing if the node is not held, hold-impossible if its hold was
     overwritten."""
     if marker is None:
@@ -132,12 +133,12 @@ def read_kept(beside: Beside, sha256: str) -> bytes:
     return data
 
 
-def original_ownership(beside: Beside, marker: dict) -> disk.Ownership:
+def original_ownership(beside: Beside, marker: Marker) -> disk.Ownership:
     """Owner, mode and attributes that the configuration had when it was held."""
     return disk.Ownership.of(beside.kept(marker["sha256"]))
 
 
-def take(beside: Beside, run: Run, seen: dict, was_running: bool) -> None:
+def take(beside: Beside, run: Run, seen: Sight, was_running: bool) -> None:
     """Hold a node that is not held. Raises Refusal; the node is then not held."""
     require_plain(beside.path)
     original = disk.read(beside.path)
@@ -151,8 +152,8 @@ def take(beside: Beside, run: Run, seen: dict, was_running: bool) -> None:
     keep(beside, original, ownership)
     since = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
     text = render(beside, run, since, sha256)
-    marker = {
-        "service": run.service, "epoch": run.epoch, "run_id": run.run_id, "since": since, "operator": run.operator,
+    marker: Marker = {
+        **run.noted(), "since": since, "operator": run.operator,
         "kept": beside.kept(sha256), "sha256": sha256, "hold_sha256": disk.sha256(text), "mode": ownership.mode,
         "uid": ownership.uid, "gid": ownership.gid, "seen": seen, "was_running": was_running,
         "playbook": run.playbook,
@@ -169,7 +170,7 @@ def take(beside: Beside, run: Run, seen: dict, was_running: bool) -> None:
             raise
 
 
-def retake(beside: Beside, marker: dict, also: str | None) -> bool:
+def retake(beside: Beside, marker: Marker, also: str | None) -> bool:
     """Complete an interrupted hold, or undo an interrupted switch. Return whether anything changed.
 
     Raises Refusal hold-impossible unless the configuration is the hold, the original, or has the hash ``also``.

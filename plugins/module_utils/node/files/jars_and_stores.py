@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 import re
 
+from ...look import AtlasdbVersion, JarsAndStores
 from ..node import Node
 from ..processes.probe import Look
 from .file_view import FileView
@@ -18,8 +19,8 @@ _JAR = re.compile(r"atlasdb-([a-z][a-z0-9-]*?)-([0-9]+\.[0-9]+\.[0-9]+(?:[.-][A-
 _NO_LIBRARY = ("-sources", "-javadoc", "-tests")
 
 
-def probe_own_files(node: Node, seen: Look, folders: list[str], required: list[str]) -> dict:
-    """``atlasdb_version``, ``missing_files`` and ``unreadable_files`` of node_info.
+def jars_and_stores(node: Node, seen: Look, folders: list[str], required: list[str]) -> JarsAndStores:
+    """The version of the jars, and what is wrong with the ``required`` files.
 
     The ``folders`` of the jars may be a container's or the host's. While a container is down, the version is the one
     from before its hold, and no file counts as missing.
@@ -39,15 +40,12 @@ def probe_own_files(node: Node, seen: Look, folders: list[str], required: list[s
     return _found(version, [path for path in required if not os.path.exists(view.reached(path))], [])
 
 
-def _found(version: dict, missing: list[str], shut: list[str]) -> dict:
+def _found(version: AtlasdbVersion, missing: list[str], shut: list[str]) -> JarsAndStores:
     return {"atlasdb_version": version, "missing_files": missing, "unreadable_files": shut}
 
 
-def atlasdb_version(folders: list[str]) -> dict:
-    """``{"version", "source"}``: of ``atlasdb-client-VERSION.jar``, else of any other ``atlasdb-*-VERSION.jar``.
-
-    Both are None if there is no such jar, or if there are several versions, which ``conflict`` then lists.
-    """
+def atlasdb_version(folders: list[str]) -> AtlasdbVersion:
+    """That of ``atlasdb-client-VERSION.jar``, else of any other ``atlasdb-*-VERSION.jar``."""
     client: dict[str, str] = {}
     others: dict[str, str] = {}
     for folder in folders:

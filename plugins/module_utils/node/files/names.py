@@ -75,6 +75,9 @@ class Beside:
         """The original with this hash."""
         return self._prefix + "kept-" + sha256[:16]
 
+    def all_kept(self) -> list[str]:
+        return glob.glob(glob.escape(self.kept("")) + "*")
+
     @staticmethod
     def unfinished(target: str) -> str:
         """The temporary file that is written and then renamed to ``target``."""

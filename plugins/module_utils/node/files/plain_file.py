@@ -13,6 +13,7 @@ import shlex
 import stat
 from typing import NamedTuple
 
+from ...look import User
 from ...refusal import Refusal
 from ..commands import program
 from ..processes.procfs import Processes
@@ -105,7 +106,7 @@ def _flags(path: str) -> int:
 _TIMEOUT_SECONDS = 10
 
 
-def unreadable(paths: list[str], user: dict | None) -> list[str]:
+def unreadable(paths: list[str], user: User | None) -> list[str]:
     """The existing ``paths`` that ``user`` (from ``Processes.user``) cannot read.
 
     The list is empty if the user is unknown, or if this login is neither root nor that user and so cannot check.
@@ -115,7 +116,7 @@ def unreadable(paths: list[str], user: dict | None) -> list[str]:
     return [path for path in paths if os.path.isfile(path) and _is_shut(path, user)]
 
 
-def _is_shut(path: str, user: dict) -> bool:
+def _is_shut(path: str, user: User) -> bool:
     """Whether ``user`` cannot read ``path``. The kernel checks modes, groups, ACLs and parent folders."""
     try:
         return program.ask(["test", "-r", path], _TIMEOUT_SECONDS, user).status == 1

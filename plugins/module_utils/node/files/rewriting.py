@@ -6,12 +6,12 @@
 
 from __future__ import annotations
 
-import glob
 import os
 import re
 from collections.abc import Iterable
 from typing import NamedTuple
 
+from ...look import Rewritten
 from ..node import Node
 from . import disk, hold, switching
 from .names import Beside
@@ -25,13 +25,6 @@ SETTINGS = {SAME: "the same", CHANGED: "other", UNDONE: "former"}
 _COMMENT = re.compile(rb"(?m)(?:^|[ \t])#.*")
 _TIMELOCK = {b"timelock", b"timelockRuntime"}
 _WORD = re.compile(rb"[\w.-]+")
-
-
-class Rewritten(NamedTuple):
-    """A file that a start has written, and ``how``: SAME, CHANGED or UNDONE."""
-
-    path: str
-    how: str
 
 
 class _Placed(NamedTuple):
@@ -48,22 +41,21 @@ class Watch:
         self._node = node
         self._placed = [
             _Placed(beside, content, disk.Ownership.of(os.path.realpath(beside.path)), _writing(beside.path))
-            for beside in (node.install, node.runtime)
-            if beside is not None and (content := disk.read(beside.path)) is not None
+            for beside in node.files
+            if (content := disk.read(beside.path)) is not None
         ]
 
     def rewritten(self) -> list[Rewritten]:
         """The files that were written since."""
         written = [one for one in self._placed if _writing(one.beside.path) != one.writing]
-        return [Rewritten(one.beside.path, self._judge(one)) for one in written]
+        return [Rewritten(path=one.beside.path, how=self._judge(one)) for one in written]
 
     def _judge(self, placed: _Placed) -> str:
         # A node that never left its embedded timestamps is not harmed by a former file for them.
         stays = (switching.read_record(self._node.install) or {}).get("how") == switching.PUT_BACK
         stays = stays and not any(_TIMELOCK.intersection(_describe(one.content)) for one in self._placed)
-        return classify_rewrite(
-            placed.content, disk.read(placed.beside.path) or b"", [] if stays else _former(placed.beside)
-        )
+        former = [] if stays else [disk.read(path) or b"" for path in placed.beside.all_kept()]
+        return classify_rewrite(placed.content, disk.read(placed.beside.path) or b"", former)
 
     def restore(self) -> None:
         """Put the files there again that the node was to start with. What the start made of them is kept beside."""
@@ -79,9 +71,8 @@ class Watch:
     def note(self, rewritten: list[Rewritten]) -> None:
         """Write into the record of the last switch what this start did, where the plan and the status read it."""
         record = switching.read_record(self._node.install)
-        found = [one._asdict() for one in rewritten]
-        if record is not None and record.get("rewritten", []) != found:
-            switching.note(self._node.install, {"rewritten": found})
+        if record is not None and record.get("rewritten", []) != rewritten:
+            switching.note(self._node.install, {"rewritten": rewritten})
 
 
 def classify_rewrite(placed: bytes, now: bytes, former: Iterable[bytes]) -> str:
@@ -101,10 +92,6 @@ def classify_rewrite(placed: bytes, now: bytes, former: Iterable[bytes]) -> str:
 
 def _describe(text: bytes) -> list[bytes]:
     return _WORD.findall(_COMMENT.sub(b"", text))
-
-
-def _former(beside: Beside) -> list[bytes]:
-    return [disk.read(path) or b"" for path in glob.glob(glob.escape(beside.kept("")) + "*")]
 
 
 def _writing(path: str) -> tuple[int, int] | None:

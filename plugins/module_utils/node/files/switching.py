@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import contextlib
 import os
-from typing import Any
 
+from ...look import Hashes, Marker, Staged, Switched
 from ...refusal import Refusal
 from .. import staging
 from ..commands import kept_environment
@@ -22,46 +22,37 @@ from .names import Beside
 SWITCHED = "switched"
 REVERSED = "reversed"
 PUT_BACK = "put back"
-LOG_MARKS = "log_marks"
-"""The record's key for where the logs ended when a run last started the node."""
 _KEYS = ("how", "sha256", "hold_sha256", "service", "epoch", "run_id", "boot_id", "ticks", "was_running")
 
 
-def read_record(beside: Beside) -> dict | None:
-    """The record of the last switch and its run; None if there was none.
-
-    ``how``: switched to TimeLock, reversed from it, or put back. ``sha256``: the file put in place. ``boot_id`` and
-    ``ticks`` (clock ticks after boot): when. ``hold_sha256``: the hold that it ended. ``was_running`` and ``seen``: the
-    service before that hold. ``embedded``: hashes of the files before the last switch to TimeLock.
-    ``held_ticks``: since when that hold had lain there untouched; releases up to 0.3.0 did not write it.
-    """
+def read_record(beside: Beside) -> Switched | None:
+    """The record of the last switch and its run; None if there was none."""
     return disk.read_json(beside.switched, _KEYS)
 
 
-def public(record: dict[str, Any] | None) -> dict[str, Any] | None:
+def public(record: Switched | None) -> Switched | None:
     """The record without what stays on the node."""
-    private = (LOG_MARKS, kept_environment.IN_RECORD)
-    return record and {key: value for key, value in record.items() if key not in private}
+    return record and {key: value for key, value in record.items() if key not in ("log_marks", "heritage")}
 
 
-def note(beside: Beside, more: dict[str, Any]) -> None:
+def note(beside: Beside, more: Switched) -> None:
     """Add what a start has seen to the record, if there is one. A disk without room for that keeps no node down."""
     record = read_record(beside)
     if record is not None:
         # The new file is this login's own, and would vouch for an environment that another user has written.
         if not kept_environment.is_own(beside.switched):
-            record.pop(kept_environment.IN_RECORD, None)
+            record.pop("heritage", None)
         with contextlib.suppress(Refusal):
             disk.write_json(beside.switched, {**record, **more})
 
 
-def in_place(beside: Beside) -> dict[str, Any] | None:
+def in_place(beside: Beside) -> Switched | None:
     """The record, if the node still has the file that a run switched in, gave back or put back; else None."""
     record = read_record(beside)
     return record if is_done(beside, record, (SWITCHED, REVERSED, PUT_BACK), None) else None
 
 
-def is_done(beside: Beside, record: dict | None, how: tuple[str, ...], marker: dict | None) -> bool:
+def is_done(beside: Beside, record: Switched | None, how: tuple[str, ...], marker: Marker | None) -> bool:
     """Whether the last switch is one of ``how`` and its file is still in place.
 
     With a ``marker``, the switch must also have happened since that hold began.
@@ -81,8 +72,7 @@ def since(node: Node) -> int:
     """
     if record := in_place(node.install):
         return record["ticks"] if record["boot_id"] == node.processes.boot_id() else 0
-    files = [beside.path for beside in (node.install, node.runtime) if beside is not None]
-    return node.processes.ticks_at(max(map(disk.changed_at, files)))
+    return node.processes.ticks_at(max(disk.changed_at(beside.path) for beside in node.files))
 
 
 def while_held(node: Node) -> range:
@@ -93,7 +83,7 @@ def while_held(node: Node) -> range:
     return range(record.get("held_ticks", record["ticks"]), record["ticks"])
 
 
-def plan_switch(node: Node, marker: dict | None) -> tuple[dict, dict | None]:
+def plan_switch(node: Node, marker: Marker | None) -> tuple[Staged, Staged | None]:
     """The notes of the staged files. Raises Refusal if the files cannot be switched in."""
     marker = hold.require_intact(node.install, marker)
     hold.read_kept(node.install, marker["sha256"])
@@ -107,7 +97,7 @@ def plan_switch(node: Node, marker: dict | None) -> tuple[dict, dict | None]:
     return about, _plan_runtime(node, about)
 
 
-def _plan_runtime(node: Node, about: dict) -> dict | None:
+def _plan_runtime(node: Node, about: Staged) -> Staged | None:
     """The note of the runtime file that is still to be switched in; None if there is none."""
     wanted = about["with_runtime"]
     if wanted is None:
@@ -131,7 +121,7 @@ def _plan_runtime(node: Node, about: dict) -> dict | None:
     return runtime
 
 
-def switch(node: Node, run: Run, marker: dict, about: dict, runtime: dict | None) -> None:
+def switch(node: Node, run: Run, marker: Marker, about: Staged, runtime: Staged | None) -> None:
     """Switch in what was planned: the runtime file first, since nothing reads it while the node is held."""
     if runtime is not None:
         old = disk.read(node.runtime.path)
@@ -145,7 +135,7 @@ def switch(node: Node, run: Run, marker: dict, about: dict, runtime: dict | None
         disk.move(node.install.next, node.install.path)
 
 
-def put_back(node: Node, run: Run, marker: dict) -> None:
+def put_back(node: Node, run: Run, marker: Marker) -> None:
     """Replace the hold with the kept file. Restore the runtime file too, if the new one was switched in already."""
     original = hold.read_kept(node.install, marker["sha256"])
     runtime = staging.read_about(node.runtime) if node.runtime is not None else None
@@ -161,26 +151,24 @@ def put_back(node: Node, run: Run, marker: dict) -> None:
         disk.move(node.install.next, node.install.path)
 
 
-def _record(node: Node, run: Run, how: str, about: dict, marker: dict) -> None:
+def _record(node: Node, run: Run, how: str, about: Staged, marker: Marker) -> None:
     if how == SWITCHED and not about.get("from_timelock"):
         runtime = staging.read_about(node.runtime) if node.runtime is not None else None
-        embedded = {"install": marker["sha256"], "runtime": runtime["source_sha256"] if runtime else None}
+        embedded = Hashes(install=marker["sha256"], runtime=runtime["source_sha256"] if runtime else None)
     else:
         embedded = (read_record(node.install) or {}).get("embedded")
     # ticks_at takes one grain off, and the second is the margin.
     held_ticks = node.processes.ticks_at(disk.changed_at(node.install.path) + 2 * GRAIN_SECONDS)
     now = node.processes.now()
-    disk.write_json(
-        node.install.switched,
-        {
-            "how": how, "sha256": about["sha256"], "hold_sha256": marker["hold_sha256"],
-            "was_running": marker["was_running"], "seen": marker["seen"], "embedded": embedded,
-            "service": run.service, "epoch": run.epoch, "run_id": run.run_id,
-            "boot_id": node.processes.boot_id(), "ticks": now,
-            "held_ticks": held_ticks if hold.is_intact(node.install, marker) else now,
-            kept_environment.IN_RECORD: kept_environment.without_secrets(node),
-        },
-    )  # fmt: skip
+    record: Switched = {
+        "how": how, "sha256": about["sha256"], "hold_sha256": marker["hold_sha256"],
+        "was_running": marker["was_running"], "seen": marker["seen"], "embedded": embedded,
+        "service": run.service, "epoch": run.epoch, "run_id": run.run_id,
+        "boot_id": node.processes.boot_id(), "ticks": now,
+        "held_ticks": held_ticks if hold.is_intact(node.install, marker) else now,
+        "heritage": kept_environment.without_secrets(node),
+    }  # fmt: skip
+    disk.write_json(node.install.switched, record)
 
 
 def is_clear(node: Node) -> bool:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from ...look import ManagerFacts
 from ..processes.procfs import Processes
 from ..service import Service
 from .interface import Manager
@@ -38,7 +39,7 @@ def manager_class(name: str) -> Any:
     return {"sls": Sls, "sysvinit": SysVInit}[name]
 
 
-def manager_of(service: Service, processes: Processes, facts: dict) -> Manager:
+def manager_of(service: Service, processes: Processes, facts: ManagerFacts) -> Manager:
     """The manager that the inventory names. ``facts`` as in ``Manager.recalling``."""
     return manager_class(service.manager)(service, processes).recalling(facts)
 

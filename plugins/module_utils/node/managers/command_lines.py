@@ -152,8 +152,8 @@ def _of_compose(engine: str, words: list[str], folder: str, variables: Mapping[s
 def _project(plain: list[str], options: dict[str, list[str]], folder: str, variables: Mapping[str, str]) -> Project:
     """The project as compose finds it: by its options, or else its variables, or else its working directory."""
     given = {option: values[-1] for option, values in options.items()}
-    written = _written(os.path.join(folder, given.get("--env-file", ".env")))
-    variables = {**written, **variables}
+    written = disk.peek(os.path.join(folder, given.get("--env-file", ".env")), _VARIABLES_BYTES)
+    variables = {**dict(_VARIABLE.findall(written)), **variables}
     files = options.get("--file") or list(filter(None, variables.get("COMPOSE_FILE", "").split(":")))
     home = given.get("--project-directory") or (os.path.dirname(files[0]) if files else _nearest(folder))
     name = given.get("--project-name") or variables.get("COMPOSE_PROJECT_NAME", "")
@@ -165,14 +165,6 @@ def _project(plain: list[str], options: dict[str, list[str]], folder: str, varia
         is_one_off=plain[0] == "run",
         ends_with_any=any(option in options for option in _ENDS_WITH_ANY),
     )
-
-
-def _written(path: str) -> dict[str, str]:
-    """Compose's own variables in a file of variables."""
-    try:
-        return dict(_VARIABLE.findall((disk.read(path, _VARIABLES_BYTES) or b"").decode("utf-8", "replace")))
-    except Refusal:
-        return {}
 
 
 def _nearest(folder: str) -> str:

@@ -10,8 +10,8 @@ import functools
 import os
 import re
 from dataclasses import replace
-from typing import Any
 
+from ...look import AfterStop, ManagerFacts, Remedy, Sight
 from ...refusal import Refusal
 from ..processes.procfs import Processes
 from ..service import Service
@@ -50,7 +50,7 @@ class Container(Manager):
         self.start = self._client.command("start", name)
         self.stop = self._client.command("stop", name)
 
-    def recalling(self, facts: dict[str, Any]) -> Manager:
+    def recalling(self, facts: ManagerFacts) -> Manager:
         """The unit that wraps the container, if one does: it would restart or remove a container that the engine stops.
 
         A unit whose compose goes on with other containers is left running.
@@ -109,7 +109,7 @@ class Container(Manager):
         service = replace(self._service, unit=name, manager_user=user, manager_command=[])
         return Systemd(service, self._processes, self._name, self._client)
 
-    def state(self, remembered: dict | None) -> State:
+    def state(self, remembered: Sight | None) -> State:
         try:
             found = engine.inspect(self._client, self._name, self._processes)
             state, is_new = found.state, found.status == "created"
@@ -138,10 +138,10 @@ class Container(Manager):
         )
         return [Slip(found, "If supervisord or a script does, name that as the service's manager.", is_grave=False)]
 
-    def after_stop(self) -> dict:
+    def after_stop(self) -> AfterStop:
         if self._maker or not engine.inspect(self._client, self._name, self._processes).is_removed:
             return super().after_stop()
-        why_not = {
+        why_not: Remedy = {
             "found": f"The container {self._name} was made with --rm: once it stops, it is gone.",
             "do": "Make it without --rm. If a unit or supervisord makes it anew, name that as the service's manager.",
         }

@@ -8,7 +8,8 @@ from __future__ import annotations
 
 import signal
 from dataclasses import dataclass, field
-from typing import Any
+
+from ...look import AfterStop, ManagerFacts, Sight
 
 LOGGED = "Its manager has logged"
 OUT_OF_MEMORY = "was killed by the kernel for lack of memory"
@@ -35,7 +36,7 @@ class State:
     pid_files: dict[str, int] = field(default_factory=dict)
     hints: dict[int, str] = field(default_factory=dict)
     published: dict[int, int] | None = None
-    facts: dict[str, Any] = field(default_factory=dict)
+    facts: ManagerFacts = field(default_factory=ManagerFacts)
     restarts: int | None = None
     ended: str = ""
 
@@ -81,23 +82,19 @@ class Manager:
     start_leaves_a_monitor = False
     restarts_while_held = False
 
-    def recalling(self, facts: dict[str, Any]) -> Manager:
+    def recalling(self, facts: ManagerFacts) -> Manager:
         """The manager to use, given the ``facts`` of its state before the last hold; they are empty without one."""
         return self
 
-    def state(self, remembered: dict | None) -> State:
+    def state(self, remembered: Sight | None) -> State:
         """The service's state. Raises Refusal probe-blind if it cannot be read.
 
         ``remembered`` is an earlier description of the service, or None.
         """
         raise NotImplementedError
 
-    def after_stop(self) -> dict:
-        """Predict the consequences of stopping the service.
-
-        ``why_not_startable``: a refusal's ``found`` and ``do`` if it could not be started again, else None.
-        ``stops_along``: the services that the manager stops with it but does not start with it.
-        """
+    def after_stop(self) -> AfterStop:
+        """Predict the consequences of stopping the service."""
         return {"why_not_startable": None, "stops_along": []}
 
     def slips(self) -> list[Slip]:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 import re
 
+from ...look import Sight
 from ..processes.procfs import Processes
 from ..service import Service
 from .interface import Manager, Slip, State
@@ -31,7 +32,7 @@ class PidCommand(Manager):
         self._pid_file = service.pid_file
         self._processes = processes
 
-    def state(self, remembered: dict | None) -> State:
+    def state(self, remembered: Sight | None) -> State:
         return state_of([self._pid_file], os.path.dirname(self._pid_file), self._processes, remembered)
 
     def slips(self) -> list[Slip]:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import glob
 import os
 
+from ...look import Sight
 from ...refusal import Refusal
 from ..processes.procfs import Processes
 from ..service import Service
@@ -29,7 +30,7 @@ class SysVInit(Manager):
         self._pid_file = service.pid_file or os.path.join(PID_FILES, f"{service.unit}.pid")
         self._processes = processes
 
-    def state(self, remembered: dict | None) -> State:
+    def state(self, remembered: Sight | None) -> State:
         if not (os.path.isfile(self._script) and os.access(self._script, os.X_OK)):
             raise _cannot_run(self._script, "correct atlasdb_service_manager or atlasdb_service_unit")
         return state_of([self._pid_file], os.path.dirname(self._pid_file), self._processes, remembered)
@@ -51,7 +52,7 @@ class Sls(Manager):
         self._pid_file = service.pid_file
         self._processes = processes
 
-    def state(self, remembered: dict | None) -> State:
+    def state(self, remembered: Sight | None) -> State:
         if not os.access(self._script, os.X_OK):
             raise _cannot_run(self._script, f"set atlasdb_service_unit to the folder that has {SLS_SCRIPT}")
         run_folder = glob.escape(os.path.join(self.folder, "var", "run"))

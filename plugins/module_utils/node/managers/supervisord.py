@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 import re
 
+from ...look import Sight
 from ...refusal import Refusal
 from ..processes.procfs import Processes
 from ..service import Service
@@ -41,7 +42,7 @@ class Supervisord(Manager):
         self.start = self._client.command("start", self._name)
         self.stop = self._client.command("stop", self._name)
 
-    def state(self, remembered: dict | None) -> State:
+    def state(self, remembered: Sight | None) -> State:
         answer = self._client.ask("status", self._name)
         found = _STATUS.search(answer.output)
         if found is None:

@@ -11,8 +11,8 @@ import os
 import re
 import shlex
 from dataclasses import replace
-from typing import Any
 
+from ...look import AfterStop, ManagerFacts, Remedy, Sight
 from ...refusal import Refusal
 from ..commands import logind
 from ..files import disk
@@ -71,11 +71,11 @@ class Systemd(Manager):
         self._processes = processes
         self._wanted, self._asked_by = container, asked_by
         self._failed = self._is_spent = False
-        self._before: dict[str, Any] = {}
+        self._before: ManagerFacts = {}
         self.start = self._client.command("start", self._unit)
         self.stop = self._client.command("stop", self._unit)
 
-    def recalling(self, facts: dict[str, Any]) -> Manager:
+    def recalling(self, facts: ManagerFacts) -> Manager:
         self._before = facts if facts.get("unit") == self._unit else {}
         self.starts_on_demand = self.restarts_while_held = bool(self._before.get("triggers"))
         # A timer may start the service at once, and systemd starts no socket of a service that runs.
@@ -89,7 +89,7 @@ class Systemd(Manager):
         folder = os.path.join(account.pw_dir, ".config/systemd/user") if account else UNIT_FOLDER
         return os.path.join(folder, f"{self._unit}.d", _DROP_IN)
 
-    def state(self, remembered: dict | None) -> State:
+    def state(self, remembered: Sight | None) -> State:
         found = self._show()
         if found.get("LoadState") in ("not-found", "error", "bad-setting", None):
             said = f"systemd has no usable {self._unit}: LoadState={found.get('LoadState')}."
@@ -119,7 +119,7 @@ class Systemd(Manager):
         state = engine.state_with_container(state, self._container(found), self._processes)
         if not active and self._before.get("is_container"):
             state = replace(state, published=state.published or {})
-        facts = {"unit": self._unit, "user": self._user, "triggers": triggers, "container": self._wanted}
+        facts: ManagerFacts = {"unit": self._unit, "user": self._user, "triggers": triggers, "container": self._wanted}
         self._is_spent = found["SubState"] == "exited" and state.published is not None and not state.main
         return replace(state, facts={**facts, "is_container": state.published is not None})
 
@@ -187,10 +187,10 @@ class Systemd(Manager):
         stopped = {one for command in (named, *self._commands(found, *_AT_STOP)) for one in engine.members(command)}
         return engine.stops_others_note(self._unit, {one for one in stopped if one.name not in own}, self._processes)
 
-    def after_stop(self) -> dict:
+    def after_stop(self) -> AfterStop:
         # An older systemd omits the properties that it does not know.
         found = self._show(",".join(("LoadState", "CanStart", "Transient", *_STOP_ALONG, *_START_ALONG)))
-        why_not = None
+        why_not: Remedy | None = None
         if found.get("Transient") == "yes":
             why_not = {
                 "found": f"{self._unit} is transient: once it stops, systemd does not know it any more.",

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from ...addresses import addresses_of
+from ...look import LoginTried
 from ...printable import brief
 from ..processes.sockets import endpoint
 from .client import Denied, Login, Untried, first_row
@@ -17,19 +18,20 @@ _WHO = (
 )
 
 
-def try_login(servers: list[tuple[str, int]], login: Login) -> dict:
+def try_login(servers: list[tuple[str, int]], login: Login) -> LoginTried:
     """The result of kvs_login_info. Every address of every server is tried, since the service may get any of them."""
-    found: dict = {"sessions": [], "denied": [], "untried": []}
+    found: LoginTried = {"sessions": [], "denied": [], "untried": []}
     for host, port in servers:
         addresses = addresses_of(host)
         found["untried"] += [] if addresses else [f"{host} does not resolve"]
         for address in addresses:
             at = endpoint(address, port)
             try:
-                user, system, database = first_row(host, address, port, login, _WHO)
+                user, system, oid = first_row(host, address, port, login, _WHO)
                 # Ansible blanks a password in a result, even inside a name. So the names are compared here.
-                session = {"as_itself": user == login.user, "system_identifier": system, "database_oid": int(database)}
-                found["sessions"].append({"at": at, **session})
+                found["sessions"].append(
+                    {"at": at, "as_itself": user == login.user, "system_identifier": system, "database_oid": int(oid)}
+                )
             except Denied as error:
                 found["denied"].append(f"{at} says: {brief(str(error))}")
             except (Untried, ValueError) as error:

@@ -12,8 +12,10 @@ import math
 import re
 import ssl
 import time
-from typing import Any, NamedTuple
+from typing import NamedTuple
 from urllib.parse import SplitResult, unquote, urljoin, urlsplit, urlunsplit
+
+from ...look import HealthAnswer
 
 LOOPBACK = ("localhost", "127.0.0.1", "::1")
 _TIMEOUT_SECONDS = 5
@@ -44,9 +46,9 @@ class Health:
         self._url, self._ca_path = url, ca_path
         self._headers = {**(headers or {}), **(_basic(login) if login else {})}
         self._refusals = 0
-        self._refused: tuple[float, dict[str, Any]] = (0.0, {})
+        self._refused: tuple[float, HealthAnswer] = (0.0, {})
 
-    def ask(self) -> dict[str, Any]:
+    def ask(self) -> HealthAnswer:
         """``ok``, only with status 200; a ``detail`` without any login or query; the ``status``, if one was given."""
         until, answer = self._refused
         if time.monotonic() < until:
@@ -64,7 +66,9 @@ class Health:
             return {"ok": False, "detail": _NO_URL}
         if status in (401, 403):
             said += ": it refuses the login" if headers else ": it may want a login"
-        answer = {"ok": status == 200, "detail": f"{_shown(parts)}: {said}", **({"status": status} if status else {})}
+        answer = {"ok": status == 200, "detail": f"{_shown(parts)}: {said}"}
+        if status:
+            answer["status"] = status
         if status == 401 and headers:
             self._refused = (time.monotonic() + _PAUSES[self._refusals], answer)
             self._refusals += 1

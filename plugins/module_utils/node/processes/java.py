@@ -34,7 +34,7 @@ _MATTERING = re.compile(
     + "|".join(re.escape(name) + r"\b" for name in ELSEWHERE),
     re.DOTALL,
 )
-_VARIABLES = ("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")
+VARIABLES = ("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")
 _FILE = re.compile(r"(@|-XX:VMOptionsFile=)(.+)", re.DOTALL)
 
 
@@ -59,7 +59,7 @@ def routing_options(processes: Processes, pids: list[int]) -> list[str]:
 def _options_of(processes: Processes, pid: int) -> set[str]:
     environment = processes.environment(pid)
     words = processes.command_line(pid)
-    for variable in _VARIABLES:
+    for variable in VARIABLES:
         words += _split(environment.get(variable, ""))
     files = set()
     for word in words:  # the loop appends the options from each file

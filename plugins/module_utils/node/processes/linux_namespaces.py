@@ -13,7 +13,6 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from ...refusal import Refusal
 from ..files import disk
 from ..files.file_view import FileView
 from .procfs import Processes
@@ -46,9 +45,7 @@ def enter(pid: int) -> None:
 
 def _resolve_as_here(libc: Any) -> None:
     """Have glibc forget the host's sources of names, its cache and its servers. musl remembers none of them."""
-    listed = None
-    with contextlib.suppress(Refusal):  # it cannot be read
-        listed = _SOURCES.search((disk.read("/etc/nsswitch.conf", 1 << 16) or b"").decode("utf-8", "replace"))
+    listed = _SOURCES.search(disk.peek("/etc/nsswitch.conf", 1 << 16))
     # Any other source is a library of the image, which does not fit our C library and must not run as root.
     sources = [word for word in (listed[1].split() if listed else []) if word in ("files", "dns")]
     for name in _RESOLVER_VARIABLES:

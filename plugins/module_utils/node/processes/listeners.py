@@ -31,7 +31,7 @@ class Server(NamedTuple):
     beside_postgres: bool
 
 
-def probe_with_servers(sockets: Sockets, ports: list[int], waiting: Waiting) -> tuple[dict, float]:
+def probe_with_servers(sockets: Sockets, ports: list[int], waiting: Waiting) -> tuple[dict[str, object], float]:
     """As sockets.look, with the ``servers`` on ``ports``, and with the sockets on all the ports that these serve."""
     _seen, looked_at = look(sockets, ports, waiting)
     found = servers(Processes(), sockets.table(), ports)

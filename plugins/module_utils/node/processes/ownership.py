@@ -18,9 +18,9 @@ import os
 import re
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any
 
 from ...addresses import split
+from ...look import Sight
 from ..files.file_view import FileView
 from .procfs import Process, Processes, descendants
 from .sockets import Table
@@ -54,7 +54,7 @@ class Ownership:
 
     def __init__(
         self, ports: list[int], path: str, processes: Processes, everything: dict[int, Process],
-        read_table: Callable[[], Table], before: dict[str, Any],
+        read_table: Callable[[], Table], before: Sight,
     ):  # fmt: skip
         self._before = before
         self._ports = ports

@@ -9,9 +9,9 @@ from __future__ import annotations
 import contextlib
 import re
 from collections.abc import Iterable
-from typing import NamedTuple
 
 from ... import masking
+from ...look import PortHolder
 from ...printable import printable
 from ...refusal import Refusal
 from .procfs import Processes
@@ -19,18 +19,6 @@ from .procfs import Processes
 _COMMAND_LENGTH = 100
 _BY_ITS_PLACE = re.compile(r"(?<!\S)(-[apPw] ?(?!\d{1,5}(?!\S))|[\w.-]+:(?!//|[\d.:]+(?!\S)))\S+")
 """What may be a password in a command, although no word says so: ``-p VALUE`` and ``LOGIN:VALUE``, but not a port."""
-
-
-class PortHolder(NamedTuple):
-    """A process that listens on ``port``. Its ``command`` has no secrets.
-
-    ``is_stranger``: it is proved to be another program. Any other one may be a copy of the service.
-    """
-
-    port: int
-    pid: int
-    command: str
-    is_stranger: bool
 
 
 def command_of(processes: Processes, pid: int) -> str:
@@ -46,5 +34,6 @@ def command_of(processes: Processes, pid: int) -> str:
 
 def describe_holders(holders: Iterable[PortHolder]) -> str:
     """As in ``process 7 (nc -l 8080) has its port 8080``. The first holder of a port stands for its workers."""
-    first = {one.port: one for one in sorted(holders, reverse=True)}
-    return ", and ".join(f"process {one.pid} ({one.command}) has its port {one.port}" for one in sorted(first.values()))
+    first = {one["port"]: one for one in sorted(holders, key=lambda one: -one["pid"])}
+    said = (f"process {one['pid']} ({one['command']}) has its port {port}" for port, one in sorted(first.items()))
+    return ", and ".join(said)

@@ -9,11 +9,12 @@ from __future__ import annotations
 import contextlib
 import functools
 from collections.abc import Callable, Iterable
-from dataclasses import asdict, dataclass, replace
+from dataclasses import dataclass, replace
 from typing import Any
 from urllib.parse import urlsplit
 
 from ...addresses import Endpoints
+from ...look import HealthAnswer, Objection, Pid, PortHolder, Sight, objection_of
 from ...refusal import Refusal
 from ..files.config_in_use import why_unread
 from ..files.file_view import FileView
@@ -21,7 +22,7 @@ from ..managers.interface import Manager, State
 from ..service import Service
 from . import linux_namespaces
 from .ownership import Ownership, Verdict
-from .port_holders import PortHolder, command_of
+from .port_holders import command_of
 from .procfs import GRAIN_SECONDS, Process, Processes, descendants
 from .sockets import Socket, Sockets, Table
 from .translation import translations
@@ -84,7 +85,7 @@ class Probe:
 
     def __init__(
         self, service: Service, paths: list[str], manager: Manager, processes: Processes, sockets: Sockets,
-        before: dict[str, Any],
+        before: Sight,
     ):  # fmt: skip
         """``paths``: the configuration file, and the runtime file if there is one. ``before``: what ``describe`` gave
         at the last hold; empty if there was none.
@@ -97,7 +98,7 @@ class Probe:
         self._processes = processes
         self._sockets = sockets
 
-    def look(self, remembered: dict | None) -> Look:
+    def look(self, remembered: Sight | None) -> Look:
         """Find the manager's processes, the remembered ones, those just like them, and all their descendants.
 
         Raises Refusal probe-blind if it cannot look.
@@ -125,12 +126,12 @@ class Probe:
         ports = [] if self._has_own_network(state, found, remembered) else self._service.ports
         return Look(state, processes, ports, read_table, ownership, descendants(vouched, everything))
 
-    def _has_own_network(self, state: State, pids: set[int], remembered: dict | None) -> bool:
+    def _has_own_network(self, state: State, pids: set[int], remembered: Sight | None) -> bool:
         if state.main & pids:
             return all(self._processes.is_apart(pid, "net") for pid in state.main & pids)
         return remembered.get("own_network", False) if remembered else state.published is not None
 
-    def _recalled(self, remembered: dict, everything: dict[int, Process], ownership: Ownership) -> set[int]:
+    def _recalled(self, remembered: Sight, everything: dict[int, Process], ownership: Ownership) -> set[int]:
         """The remembered processes, and those just like them.
 
         Releases up to 0.2.0 remembered whatever a pid file named, so each of theirs needs some evidence now.
@@ -142,7 +143,7 @@ class Probe:
         was_misled = possible != found
         return {pid for pid in possible if ownership.bears(pid) or (not was_misled and ownership.may_bear(pid))}
 
-    def proved(self, look: Look, planned: list[dict] | None = None) -> list[Process]:
+    def proved(self, look: Look, planned: list[Pid] | None = None) -> list[Process]:
         """The processes that are proved to be the service's own. No other may get a signal.
 
         ``planned``: the ``pids`` that the plan has seen, and has compared with the sessions at the store.
@@ -153,7 +154,7 @@ class Probe:
         own = look.vouched | look.verdict.proved | confirmed | ownership.judge(unnamed).proved
         return [one for one in look.processes if one.pid in own and not ownership.why_never(one.pid)]
 
-    def doubt(self, look: Look, planned: list[dict] | None = None) -> Refusal | None:
+    def doubt(self, look: Look, planned: list[Pid] | None = None) -> Refusal | None:
         """Why the service must not be stopped: the stop could hit another process, or a start would miss the hold.
 
         ``planned`` as in ``proved``.
@@ -176,7 +177,7 @@ class Probe:
                 return refusals[0]
         return None
 
-    def stranger(self, look: Look, planned: list[dict] | None = None) -> Refusal | None:
+    def stranger(self, look: Look, planned: list[Pid] | None = None) -> Refusal | None:
         """Why the stop command could hit another process than the service's. ``planned`` as in ``proved``."""
         if look.vouched & look.ownership.login:
             found = (
@@ -198,23 +199,24 @@ class Probe:
 
     def port_holders(self, look: Look) -> list[PortHolder]:
         """Who has those ports of the service that it does not listen on itself, as far as this login sees."""
-        own, ownership = self._own(look), look.ownership
+        own, is_stranger = self._own(look), look.ownership.is_stranger
         # The engine's own process has the published ports of a container that runs.
         ports = {*look.ports, *(() if look.running else look.state.published or ())}
         taken = ports - {found.port for found in look.table.listening if found.inode in own}
         return [
-            PortHolder(port, pid, command_of(self._processes, pid), ownership.is_stranger(pid))
+            PortHolder(port=port, pid=pid, command=command_of(self._processes, pid), is_stranger=is_stranger(pid))
             for port in sorted(taken)
-            for pid in ownership.listeners(port)
+            for pid in look.ownership.listeners(port)
             if pid not in look.pids
         ]
 
     def lost_ports(self, look: Look) -> list[int]:
         """The ports of the service on which only strangers listen. They say nothing about the service."""
         holders = self.port_holders(look)
-        seen = set().union(*(self._processes.sockets(one.pid) for one in holders))
+        seen = set().union(*(self._processes.sockets(one["pid"]) for one in holders))
         unseen = {found.port for found in look.table.listening if found.inode not in seen}
-        return sorted({one.port for one in holders} - {one.port for one in holders if not one.is_stranger} - unseen)
+        doubtful = {one["port"] for one in holders if not one["is_stranger"]}
+        return sorted({one["port"] for one in holders} - doubtful - unseen)
 
     def is_older(self, look: Look, moment: float) -> bool:
         """Whether ``started_at`` is before ``moment`` (Unix time); False if no process runs."""
@@ -233,12 +235,12 @@ class Probe:
         """The pids that a signal has stopped. They exit only when resumed or killed."""
         return [pid for pid in look.pids if self._processes.is_suspended(pid)]
 
-    def of_before(self, processes: list[Process], remembered: dict) -> list[Process]:
+    def of_before(self, processes: list[Process], remembered: Sight) -> list[Process]:
         """Those of ``processes`` that were there when ``remembered`` was seen."""
         known = self._remembered(remembered, {process.pid: process for process in processes})
         return [process for process in processes if process.pid in known]
 
-    def is_restarted(self, look: Look, remembered: dict) -> bool:
+    def is_restarted(self, look: Look, remembered: Sight) -> bool:
         """Whether the service runs, and none of its processes was there when ``remembered`` was seen.
 
         What a unit runs to clean up after its main process is no restart, and nor is a stranger in a pid file.
@@ -248,22 +250,17 @@ class Probe:
             return False
         return not any(map(self._processes.get, look.verdict.strangers))
 
-    def _remembered(self, remembered: dict, everything: dict[int, Process]) -> set[int]:
+    def _remembered(self, remembered: Sight, everything: dict[int, Process]) -> set[int]:
         if remembered["boot_id"] != self._processes.boot_id():
             return set()
         return _among(everything.values(), remembered["pids"])
 
-    def _alike(self, remembered: dict, everything: dict[int, Process]) -> set[int]:
+    def _alike(self, remembered: Sight, everything: dict[int, Process]) -> set[int]:
         likes = set(remembered["likes"])
         return {pid for pid in everything if self._processes.likeness(pid) in likes} if likes else set()
 
-    def sight(self, look: Look) -> dict:
-        """A look as JSON data.
-
-        ``pids``: ``pid``, ``start`` (ticks after boot) and ``cmd0``; ``listening``: the configured ports that any
-        process listens on; ``listening_own``: those that the service listens on; ``sockets``: ``local`` and ``remote``
-        of the service's established sockets, where ``local`` is what the other end sees if this host translates it.
-        """
+    def sight(self, look: Look) -> Sight:
+        """The processes and sockets of a look, as JSON data."""
         tables, own = self._tables(look), self._own(look)
         listening = self._listening_of(look, tables, own)
         return {
@@ -276,16 +273,8 @@ class Probe:
             "sockets": [{"local": found.local, "remote": found.remote} for found in _established(look, tables, own)],
         }
 
-    def describe(self, look: Look, planned: list[dict] | None = None) -> dict:
-        """The result of ``sight``, plus ``boot_id`` and other facts to remember.
-
-        ``pid_files``: when each was written. ``likes``: fingerprints that match a copy of the main process, whoever
-        starts it. ``user``: the main process's user, or None if none runs. ``connected``: the remote ends of the
-        connections that the service has made. ``suspended``: the pids that a signal has stopped.
-        ``listening_anywhere``: whether the service listens on any port. ``proved``: the pids from ``proved``.
-        ``commands``: fingerprints of the main processes among these, wherever they are started.
-        ``own_network`` and ``own_root``: whether it has these, as in a container. ``manager``: the manager's facts.
-        """
+    def describe(self, look: Look, planned: list[Pid] | None = None) -> Sight:
+        """The result of ``sight``, and all else that a hold remembers."""
         tables, own, main = self._tables(look), self._own(look), look.main
         proved = [process.pid for process in self.proved(look, planned)]
         return {
@@ -304,7 +293,7 @@ class Probe:
             "manager": look.state.facts,
         }
 
-    def health(self, look: Look) -> dict | None:
+    def health(self, look: Look) -> HealthAnswer | None:
         """The answer of the health URL; None without one. A port that only the service's network has is asked there."""
         service = self._service
         if not service.health_url:
@@ -329,11 +318,11 @@ class Probe:
                         return self._health.ask()
         return self._health.ask()
 
-    def objections(self, look: Look) -> list[dict]:
-        """What speaks against a stop and a start: ``code``, ``found``, ``do``, and whether it ``is_grave``."""
-        refusals = filter(None, [self.doubt(look)])
-        grave = [{"code": one.code, "found": one.found, "do": one.do, "is_grave": True} for one in refusals]
-        return grave + [{"code": "probe-blind", **asdict(slip)} for slip in self._manager.slips()]
+    def objections(self, look: Look) -> list[Objection]:
+        """What speaks against a stop and a start."""
+        grave = [objection_of(one, True) for one in filter(None, [self.doubt(look)])]
+        slips = self._manager.slips()
+        return grave + [objection_of(Refusal("probe-blind", one.found, one.do), one.is_grave) for one in slips]
 
     def connected(self, endpoints: Endpoints) -> list[str]:
         """The remote end of each connection to ``endpoints`` in our network namespace, from any process."""
@@ -373,7 +362,7 @@ class Probe:
         return sorted(likes - set(map(self._processes.likeness, beside)))
 
 
-def _among(processes: Iterable[Process], seen: list[dict]) -> set[int]:
+def _among(processes: Iterable[Process], seen: list[Pid]) -> set[int]:
     """The pids of those ``processes`` that are among the ``pids`` of an earlier sight."""
     known = {(one["pid"], one["start"]) for one in seen}
     return {process.pid for process in processes if (process.pid, process.start) in known}

@@ -15,6 +15,7 @@ import re
 import time
 from dataclasses import dataclass
 
+from ...look import User
 from ...refusal import Refusal
 from ..commands import logind
 from ..files import disk
@@ -149,17 +150,13 @@ class Processes:
     def text_for(self, pid: int, path: str) -> str:
         """The text of ``path`` as the process resolves it, up to _LONGEST_OPTIONS; empty if there is no such file."""
         seen_from = "root" if os.path.isabs(path) else "cwd"
-        name = os.path.join(self._root, str(pid), seen_from, path.lstrip("/"))
-        try:
-            return (disk.read(name, _LONGEST_OPTIONS) or b"").decode("utf-8", "replace")
-        except Refusal:
-            return ""
+        return disk.peek(os.path.join(self._root, str(pid), seen_from, path.lstrip("/")), _LONGEST_OPTIONS)
 
     def program(self, pid: int) -> str:
         """The first argument; the others may hold secrets."""
         return (self.command_line(pid) or [""])[0]
 
-    def user(self, pid: int) -> dict | None:
+    def user(self, pid: int) -> User | None:
         """The numeric ``uid``, ``gid`` and ``groups`` of a process; None if it has ended."""
         found = dict(line.split(":", 1) for line in self._text(f"{pid}/status").splitlines())
         if not found:

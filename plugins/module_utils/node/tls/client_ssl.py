@@ -18,8 +18,9 @@ import shlex
 import shutil
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from typing import NamedTuple
+from typing import NamedTuple, cast
 
+from ...look import ReachFinding
 from ...tls.der import Damaged, NotUnderstood
 from ..commands import program
 from . import java_pem
@@ -58,6 +59,9 @@ class Finding(NamedTuple):
     found: str
     do: str = ""
     sure_since: str = ""
+
+    def as_data(self) -> ReachFinding:
+        return cast("ReachFinding", self._asdict())
 
 
 class Trust(NamedTuple):

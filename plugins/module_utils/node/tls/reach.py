@@ -23,9 +23,11 @@ import threading
 import time
 from urllib.parse import SplitResult, urlsplit
 
-from ...tls.context import CIPHERS_OF_JAVA, NO_AUTHORITY, NO_CHECK_TIME, PARTIAL_CHAIN
+from ...look import Reach
+from ...tls.context import CIPHERS_OF_JAVA, NO_AUTHORITY, NO_CHECK_TIME, PARTIAL_CHAIN, Decoded
 from ..commands.as_service import OutOfReach, Place, run_in
 from ..processes import linux_namespaces
+from ..processes.health import port_of
 from .client_ssl import FAILS, MAY_FAIL, STORE_CODE, UNCHECKED, Finding, Trust, read_stores
 from .store_files import OnDisk
 
@@ -43,7 +45,7 @@ _PUBLIC_POLICY = re.compile(rb"\x06[\x05\x06]\x67\x81\x0c\x01")
 _OPEN_THE_ROUTE = "Let the node resolve and reach these addresses, or correct timelock_server_urls."
 
 
-def reach(place: Place, servers: list[str], settings: dict[str, str], connect: bool) -> dict:
+def reach(place: Place, servers: list[str], settings: dict[str, str], connect: bool) -> Reach:
     """The result ``reach`` of node_info, for a client with the sslConfiguration ``settings``."""
     # These import at their first use.
     codecs.lookup("idna")
@@ -55,10 +57,10 @@ def reach(place: Place, servers: list[str], settings: dict[str, str], connect: b
         unchecked = Finding(
             UNCHECKED, ROUTE_CODE, f"the trust store, the key store and the route to TimeLock, since {error}"
         )
-        return {"findings": [unchecked._asdict()], "servers": {}}
+        return {"findings": [unchecked.as_data()], "servers": {}}
 
 
-def _probe(place: Place, servers: list[str], settings: dict[str, str], connect: bool) -> dict:
+def _probe(place: Place, servers: list[str], settings: dict[str, str], connect: bool) -> Reach:
     read = read_stores(settings, OnDisk(place))
     findings, trust, client = read.findings, read.trust, None
     if trust is not None and any(url.startswith("https:") for url in servers):
@@ -72,8 +74,8 @@ def _probe(place: Place, servers: list[str], settings: dict[str, str], connect: 
             findings.append(Finding(MAY_FAIL, STORE_CODE, trust.lacks, trust.do))
     tried = _all_at_once(servers, client) if connect else {}
     return {
-        "findings": [finding._asdict() for finding in findings],
-        "servers": {url: finding and finding._asdict() for url, finding in tried.items()},
+        "findings": [finding.as_data() for finding in findings],
+        "servers": {url: finding.as_data() if finding else None for url, finding in tried.items()},
     }
 
 
@@ -117,10 +119,6 @@ def failed_handshake(error: Exception) -> Finding:
 
 def ping(server: SplitResult) -> bytes:
     return f"GET {server.path}/leader/ping HTTP/1.1\r\nHost: {server.netloc}\r\nConnection: close\r\n\r\n".encode()
-
-
-def port_of(server: SplitResult) -> int:
-    return server.port or (443 if server.scheme == "https" else 80)
 
 
 def _connected(server: SplitResult) -> socket.socket:
@@ -219,12 +217,12 @@ def client_context(trusted: bytes, key: str) -> ssl.SSLContext:
     return context
 
 
-def wrong_certificate(certificate: dict, server: SplitResult, is_pinned: bool) -> Finding | None:
+def wrong_certificate(certificate: Decoded, server: SplitResult, is_pinned: bool) -> Finding | None:
     """What is wrong with one that the trust store vouches for. ``is_pinned``: the store has this very certificate."""
     return _wrong_name(certificate, server.hostname or "") or (None if is_pinned else _wrong_date(certificate))
 
 
-def _wrong_name(certificate: dict, host: str) -> Finding | None:
+def _wrong_name(certificate: Decoded, host: str) -> Finding | None:
     names = [name for kind, name in certificate.get("subjectAltName", ()) if kind in ("DNS", "IP Address")]
     common = [name for part in certificate.get("subject", ()) for kind, name in part if kind == "commonName"]
     if any(_is_for(name, host) for name in names):
@@ -243,7 +241,7 @@ def _is_for(name: str, host: str) -> bool:
         return name.count(".") == host.count(".") and fnmatch.fnmatchcase(host, name)
 
 
-def _wrong_date(certificate: dict) -> Finding | None:
+def _wrong_date(certificate: Decoded) -> Finding | None:
     begins, ends = certificate["notBefore"], certificate["notAfter"]
     do = "Set the node's clock, or give the server another certificate."
     if ssl.cert_time_to_seconds(ends) < time.time():

@@ -32,7 +32,7 @@ def look(host: str = "pooler", connected: tuple[str, ...] = (POOLER,)) -> dict:
     config = read_config(CONFIG.format(host=host), overrides={"hosts": ["db"], "port": 5432, "database": "real"})
     assert config.way, config.problems
     process = {"sockets": [{"local": "10.0.0.1:5000", "remote": POOLER}], "connected": connected, "main": 42}
-    said = {"way": config.way._asdict(), "shared": config.shared()}
+    said = {"way": config.way, "shared": config.shared()}
     return {"config": said, "kvs": config.kvs, "probe": {"process": process}}
 
 
