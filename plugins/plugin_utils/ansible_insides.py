@@ -23,7 +23,9 @@ from typing import Any
 
 from ansible import context
 from ansible._internal._task import TaskContext
+from ansible.errors import AnsibleConnectionFailure, AnsibleError
 from ansible.executor.process.worker import WorkerProcess
+from ansible.executor.task_executor import TaskExecutor
 from ansible.executor.task_queue_manager import TaskQueueManager
 from ansible.inventory.host import Host
 from ansible.inventory.manager import InventoryManager
@@ -129,6 +131,28 @@ def fork_only_with(lock: AbstractContextManager[object]) -> None:
             start(worker)
 
     WorkerProcess.start = start_with_lock
+
+
+def fail_if_unreachable(mark: str) -> None:
+    """From now on a task with the variable ``mark`` fails if its host cannot be reached, so that a rescue can follow.
+
+    Ansible would drop the host from the play, also if only its delegate is away. With ``ignore_unreachable`` it would
+    go on with the next task, and nothing would tell that one was left out.
+    """
+    execute = TaskExecutor._execute_internal
+
+    def execute_or_fail(executor: TaskExecutor, *args: Any, **kwargs: Any) -> Any:
+        try:
+            return execute(executor, *args, **kwargs)
+        except AnsibleConnectionFailure as error:
+            task = executor._task
+            if task.ignore_unreachable or mark not in task.get_vars():
+                raise
+            said = f"{task.delegate_to or 'The node'} cannot be reached: {error}"
+        # Ansible looks for a failed connection among the causes of an error too.
+        raise AnsibleError(said)
+
+    TaskExecutor._execute_internal = execute_or_fail
 
 
 class PlayInWorker(TaskQueueManager):  # type: ignore[misc]

@@ -2,8 +2,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# The outcome is added to the start's result, in the variable that atlasdb_start names. A node that is lost here leaves
-# the play, and the other nodes judge it.
+# The outcome is added to the start's result, in the variable that atlasdb_start names. If the hook takes the node out
+# of the play, the other nodes judge it.
 - name: Do what the service wants done after it has started
   vars:
     atlasdb_started: "{{ lookup('ansible.builtin.vars', atlasdb_start) }}"
@@ -14,6 +14,7 @@
 
     - name: Do it
       ansible.builtin.include_tasks: "{{ atlasdb_after_start_tasks }}"
+      vars: {atlasdb_is_hook: true}
 
     - name: Note that it is done
       ansible.builtin.set_fact:

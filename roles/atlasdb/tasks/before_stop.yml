@@ -4,6 +4,7 @@
 ---
 - name: Do what the service wants done before it stops
   ansible.builtin.include_tasks: "{{ atlasdb_before_stop_tasks }}"
+  vars: {atlasdb_is_hook: true}
   when:
     - atlasdb_before_stop_tasks | length > 0
     - atlasdb_offline is not defined

@@ -90,7 +90,7 @@ timelock_known: "{{ timelock_settings | atlasdb.timelock.known_so_far(hostvars) 
 timelock_results: "{{ timelock_settings | atlasdb.timelock.node_results(hostvars) }}"
 timelock_namespace: "{{ timelock_known.namespace }}"
 timelock_of_coordinator: "{{ hostvars[timelock_coordinator] }}"
-# Ansible drops a node that does not answer in a hook. Without its coordinator a service takes no further step.
+# A hook may take its node out of the play. Without its coordinator a service takes no further step.
 timelock_goes_on: "{{ timelock_has_begun and not timelock_has_failed and timelock_coordinator in ansible_play_hosts }}"
 # A step of the coordinator needs the other nodes only to look at the store's hosts, or to renew their proofs.
 timelock_needs_all: >-

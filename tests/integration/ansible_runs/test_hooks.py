@@ -58,8 +58,11 @@ def _fails(node: Node, _folder: Path) -> dict:
     return {"ansible.builtin.fail": {"msg": f"{REFUSAL}."}, "when": f"inventory_hostname == '{node.name}'"}
 
 
-def _is_lost(node: Node, folder: Path) -> dict:
-    """Ansible drops the node for which the balancer does not answer."""
+def _is_dropped(node: Node) -> dict:
+    return {"ansible.builtin.meta": "end_host", "when": f"inventory_hostname == '{node.name}'"}
+
+
+def _gets_no_answer(node: Node, folder: Path) -> dict:
     ssh = folder / "ssh"
     ssh.write_text("#!/bin/sh\necho no route to host >&2\nexit 255\n")
     ssh.chmod(0o755)
@@ -96,7 +99,7 @@ def story(lab, tmp_path_factory):
         balancers[joining].join(_fails(joining.nodes[1], folder))
         balancers[hidden].join()
         balancers[hidden].leave({"ansible.builtin.fail": {"msg": "The token hunter2"}, "no_log": True})
-        balancers[lost].leave(_is_lost(lost.nodes[0], folder))
+        balancers[lost].leave(_is_dropped(lost.nodes[0]))
         (folder / later.name / "more.yml").write_text(yaml.safe_dump([{"ansible.builtin.debug": {"msg": "beside it"}}]))
         told_more = {"ansible.builtin.set_fact": {"told": "more"}}
         included = {"ansible.builtin.include_tasks": TOLD}
@@ -150,15 +153,16 @@ def test_a_service_is_not_migrated_before_its_second_node_has_joined_its_load_ba
 
 
 def test_what_a_task_hides_that_fails_before_the_stop_stands_nowhere(story):
-    said = f"{story.hidden.name}: in step 'stop': what it says is hidden (no_log)"
-    assert said in story.first.verdict, story.first.verdict
+    said = f"{story.hidden.name}: in step 'stop': hook-failed: {story.hidden.nodes[0].name}: atlasdb_before_stop_tasks"
+    said += " failed: what it says is hidden (no_log)."
+    assert any(line.startswith(said) for line in story.first.verdict), story.first.verdict
     # Ansible's own words of a task that fails are not ours to hide.
     assert story.kept and not [text for text in (*story.first.verdict, *story.kept) if "hunter2" in text]
     assert _modes(story.hidden, "embedded").items() <= story.modes.items()
 
 
 def test_no_node_is_held_once_the_first_is_lost_on_the_way_out_of_its_load_balancer(story):
-    """Ansible drops the node for which the balancer does not answer, and with it who would put the others back."""
+    """Ansible drops the node, and with it who would put the others back."""
     said = (
         f"{story.lost.name}: in step 'stop': node-lost: The node {story.lost.nodes[0].name} was left out of this step."
     )
@@ -188,13 +192,35 @@ def test_once_no_hook_fails_all_are_migrated_and_nothing_is_done_again(story):
     story.fleet.assert_migrated()
 
 
+def test_a_balancer_that_does_not_answer_for_the_first_node_keeps_no_node_down(lab, tmp_path):
+    with fleet(lab, tmp_path, 2) as services:
+        first, second = services.nodes
+        balancer = Balancer(tmp_path)
+        services.set(**balancer.variables)
+        processes = [node.process() for node in services.nodes]
+        balancer.leave(_gets_no_answer(first, tmp_path))
+        run = services.play("migrate.yml")
+        said = f"hook-failed: {first.name}: atlasdb_before_stop_tasks failed: balancer cannot be reached: "
+        assert not run.ok and any(said in line for line in run.verdict), run.tail
+        assert [node.process() for node in services.nodes] == processes
+        assert balancer.heard()["join"] == {first.name, second.name}
+
+        balancer.leave({**_gets_no_answer(second, tmp_path), "ignore_unreachable": True})
+        balancer.join(_gets_no_answer(first, tmp_path))
+        run = services.play("migrate.yml")
+        said = f"hook-failed: atlasdb_after_start_tasks failed on {first.name}: "
+        assert not run.ok and any(said in line and "no route to host" in line for line in run.verdict), run.tail
+        assert services.modes() == _modes(services.services[0], "timelock")
+        assert balancer.heard()["join"] == {second.name}
+
+
 @pytest.mark.long("faults")
 def test_a_service_is_not_migrated_before_a_node_that_ansible_dropped_has_joined_its_load_balancer(lab, tmp_path):
     with fleet(lab, tmp_path, 2) as services:
         (service,), (first, second) = services.services, services.nodes
         balancer = Balancer(tmp_path)
         services.set(**balancer.variables)
-        balancer.join(_is_lost(second, tmp_path))
+        balancer.join(_is_dropped(second))
         run = services.play("migrate.yml")
         assert not run.ok and run.codes == ["hook-failed"], run.tail
         said = f"hook-failed: atlasdb_after_start_tasks failed on {second.name}: they did not end. Fix the task"
@@ -211,7 +237,7 @@ def test_no_service_is_begun_after_one_whose_first_node_was_lost_on_its_way_into
         (service, later), first = services.services, services.nodes[0]
         balancer = Balancer(tmp_path)
         services.set(**balancer.variables)
-        balancer.join(_is_lost(first, tmp_path))
+        balancer.join(_is_dropped(first))
         run = services.play("migrate.yml")
         assert not run.ok
         lost = f"{service.name}: {first.name} was lost in a task of atlasdb_before_stop_tasks or"

@@ -3,16 +3,27 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Do what the service wants done before the node stops
-  ansible.builtin.import_role:
-    name: atlasdb.timelock.atlasdb
-    tasks_from: before_stop.yml
-    rolespec_validate: false
+  block:
+    - name: Do it
+      ansible.builtin.import_role:
+        name: atlasdb.timelock.atlasdb
+        tasks_from: before_stop.yml
+        rolespec_validate: false
+      when: timelock_part.stops
+  rescue:
+    - name: Note what went wrong
+      ansible.builtin.import_tasks: failure/note.yml
 
-# Ansible drops a host that is unreachable in the hook, and that host can then no longer put the others back.
-- name: Refuse to hold a node while another one of its service is lost
+# The others would stop for nothing. And a host that its hook has taken out of the play cannot put them back.
+- name: Refuse to hold a node while another one of its service has failed, or is lost
   atlasdb.timelock.handover_check:
     that: nodes
-    nodes: "{{ timelock_lost_nodes }}"
-    results: "{{ timelock_lost_nodes | map('extract', hostvars, 'atlasdb_offline') | map('default', {}) | list }}"
+    nodes: "{{ timelock_failed_hooks | map('first') | list + timelock_lost_nodes }}"
+    results: >-
+      {{ timelock_failed_hooks | map('last') | list
+         + timelock_lost_nodes | map('extract', hostvars, 'atlasdb_offline') | map('default', {}) | list }}
   vars:
+    timelock_failed_hooks: >-
+      {{ timelock_known.plan.nodes_to_stop | zip(timelock_results.stopped)
+         | selectattr('1.code', 'defined') | selectattr('1.code', 'eq', 'hook-failed') | list }}
     timelock_lost_nodes: "{{ timelock_settings.nodes | difference(ansible_play_hosts) }}"

@@ -7,7 +7,7 @@
     - name: Do what the service wants done before its nodes stop
       ansible.builtin.include_tasks: steps/before_stop.yml
       run_once: "{{ timelock_is_alone and not timelock_part.has_stop_hook }}"
-      when: [timelock_part.has_stop_hook, timelock_part.stops]
+      when: timelock_part.has_stop_hook
 
     - name: Hold and stop the node
       ansible.builtin.import_role:

@@ -23,6 +23,7 @@ USED = {
         "self._final_q = ", "self._play_context = ", "display.set_queue(", "def start(self)",
     ],
     "ansible.executor.stats": ["def increment(", "def set_custom_stats(", "def update_custom_stats("],
+    "ansible.executor.task_executor": ["def _execute_internal(self", "self._task."],
     "ansible.executor.task_queue_manager": [
         "self._stats = ", "def load_callbacks(self)", "def send_callback(self, method_name, *args, **kwargs)",
         "def send_display(self, method, *args, **kwargs)", "def send_prompt(self, **kwargs)",
