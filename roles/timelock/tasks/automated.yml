@@ -18,22 +18,16 @@
   when: timelock_goes_on
 
 - name: (3/7) Read TS
-  ansible.builtin.include_tasks: steps/read.yml
-  vars: {timelock_step: read}
-  run_once: "{{ timelock_is_for_one }}"
-  when: timelock_takes_part
+  ansible.builtin.import_tasks: steps/by_coordinator.yml
+  vars: {timelock_step: read, timelock_step_file: steps/read.yml}
 
 - name: (4/7) Fast-forward TimeLock to TS
-  ansible.builtin.include_tasks: steps/fast_forward.yml
-  vars: {timelock_step: fast_forward}
-  run_once: "{{ timelock_is_for_one }}"
-  when: timelock_takes_part
+  ansible.builtin.import_tasks: steps/by_coordinator.yml
+  vars: {timelock_step: fast_forward, timelock_step_file: steps/fast_forward.yml}
 
 - name: Put back a service that has failed so far
-  ansible.builtin.include_tasks: failure/decide.yml
+  ansible.builtin.import_tasks: failure/so_far.yml
   vars: {timelock_step: put_back}
-  run_once: "{{ timelock_is_alone and not timelock_has_failed }}"
-  when: [timelock_has_failed, timelock_awaits_put_back]
 
 # The point of no return.
 - name: (5/7) Configure, restart one node, and see how it has migrated
@@ -47,20 +41,11 @@
   when: timelock_goes_on
 
 - name: (7/7) Report
-  ansible.builtin.include_tasks: steps/report.yml
-  vars: {timelock_step: report}
-  run_once: "{{ timelock_is_for_one }}"
-  when: timelock_takes_part
+  ansible.builtin.import_tasks: steps/by_coordinator.yml
+  vars: {timelock_step: report, timelock_step_file: steps/report.yml}
 
-- name: After a failure, put the service back, roll it back, or leave it held
-  ansible.builtin.include_tasks: failure/recover.yml
-  run_once: "{{ timelock_is_alone and not timelock_has_failed }}"
-  when: timelock_has_failed
-
-- name: See that the first wave stays up
-  ansible.builtin.include_tasks: steps/first_wave.yml
-  run_once: "{{ timelock_is_alone and not timelock_opens_second_wave }}"
-  when: timelock_opens_second_wave
+- name: Recover from a failure, or see that the first wave stays up
+  ansible.builtin.import_tasks: steps/end.yml
 
 # Earlier releases offered this entry point for any procedure. It comes last, since skipped steps overwrite results.
 - name: Take another procedure, if the plan has one

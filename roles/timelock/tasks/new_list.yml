@@ -18,10 +18,8 @@
   when: timelock_goes_on
 
 - name: (3/3) Report
-  ansible.builtin.include_tasks: steps/rolling/list_report.yml
-  vars: {timelock_step: list_report}
-  run_once: "{{ timelock_is_for_one }}"
-  when: timelock_takes_part
+  ansible.builtin.import_tasks: steps/by_coordinator.yml
+  vars: {timelock_step: list_report, timelock_step_file: steps/rolling/list_report.yml}
 
 - name: Give a node that served before, and does not with the new list, its former one
   ansible.builtin.include_tasks: steps/rolling/former_list.yml
@@ -31,12 +29,5 @@
     - atlasdb_online is defined and atlasdb_online is failed and atlasdb_online.switched | default(false)
     - timelock_known.plan.up[inventory_hostname]
 
-- name: After a failure, put the service back or leave it held
-  ansible.builtin.include_tasks: failure/decide.yml
-  vars: {timelock_step: put_back}
-  when: timelock_awaits_put_back
-
-- name: See that the first wave stays up
-  ansible.builtin.include_tasks: steps/first_wave.yml
-  run_once: "{{ timelock_is_alone and not timelock_opens_second_wave }}"
-  when: timelock_opens_second_wave
+- name: Recover from a failure, or see that the first wave stays up
+  ansible.builtin.import_tasks: steps/end.yml

@@ -18,10 +18,8 @@
   when: timelock_goes_on
 
 - name: (3/6) Read TS
-  ansible.builtin.include_tasks: steps/read.yml
-  vars: {timelock_step: read}
-  run_once: "{{ timelock_is_for_one }}"
-  when: timelock_takes_part
+  ansible.builtin.import_tasks: steps/by_coordinator.yml
+  vars: {timelock_step: read, timelock_step_file: steps/read.yml}
 
 - name: (4/6) Try to start the held nodes
   ansible.builtin.include_tasks: steps/rehearsal/try_hold.yml
@@ -34,17 +32,8 @@
   when: timelock_goes_on
 
 - name: (6/6) Report
-  ansible.builtin.include_tasks: steps/rehearsal/rehearsal_report.yml
-  vars: {timelock_step: rehearsal_report}
-  run_once: "{{ timelock_is_for_one }}"
-  when: timelock_takes_part
+  ansible.builtin.import_tasks: steps/by_coordinator.yml
+  vars: {timelock_step: rehearsal_report, timelock_step_file: steps/rehearsal/rehearsal_report.yml}
 
-- name: After a failure, put the service back or leave it held
-  ansible.builtin.include_tasks: failure/decide.yml
-  vars: {timelock_step: put_back}
-  when: timelock_awaits_put_back
-
-- name: See that the first wave stays up
-  ansible.builtin.include_tasks: steps/first_wave.yml
-  run_once: "{{ timelock_is_alone and not timelock_opens_second_wave }}"
-  when: timelock_opens_second_wave
+- name: Recover from a failure, or see that the first wave stays up
+  ansible.builtin.import_tasks: steps/end.yml

@@ -23,28 +23,20 @@
   when: timelock_goes_on
 
 - name: (3/8) Take the last timestamp of the old namespace
-  ansible.builtin.include_tasks: steps/rename_read.yml
-  vars: {timelock_step: rename_read}
-  run_once: "{{ timelock_is_for_one }}"
-  when: timelock_takes_part
+  ansible.builtin.import_tasks: steps/by_coordinator.yml
+  vars: {timelock_step: rename_read, timelock_step_file: steps/rename_read.yml}
 
 - name: (4/8) Fast-forward TimeLock to TS
-  ansible.builtin.include_tasks: steps/fast_forward.yml
-  vars: {timelock_step: fast_forward}
-  run_once: "{{ timelock_is_for_one }}"
-  when: timelock_takes_part
+  ansible.builtin.import_tasks: steps/by_coordinator.yml
+  vars: {timelock_step: fast_forward, timelock_step_file: steps/fast_forward.yml}
 
 - name: (5/8) Read back
-  ansible.builtin.include_tasks: steps/rename_read_back.yml
-  vars: {timelock_step: rename_read_back}
-  run_once: "{{ timelock_is_for_one }}"
-  when: timelock_takes_part
+  ansible.builtin.import_tasks: steps/by_coordinator.yml
+  vars: {timelock_step: rename_read_back, timelock_step_file: steps/rename_read_back.yml}
 
 - name: Put back a service that has failed so far
-  ansible.builtin.include_tasks: failure/decide.yml
+  ansible.builtin.import_tasks: failure/so_far.yml
   vars: {timelock_step: put_back}
-  run_once: "{{ timelock_is_alone and not timelock_has_failed }}"
-  when: [timelock_has_failed, timelock_awaits_put_back]
 
 # From here on only a rename leads on, or back.
 - name: (6/8) Configure, and restart one node
@@ -58,20 +50,11 @@
   when: timelock_goes_on
 
 - name: (8/8) Report
-  ansible.builtin.include_tasks: steps/report.yml
-  vars: {timelock_step: rename_report}
-  run_once: "{{ timelock_is_for_one }}"
-  when: timelock_takes_part
+  ansible.builtin.import_tasks: steps/by_coordinator.yml
+  vars: {timelock_step: rename_report, timelock_step_file: steps/report.yml}
 
-- name: After a failure, put the service back, roll it back, or leave it held
-  ansible.builtin.include_tasks: failure/recover.yml
-  run_once: "{{ timelock_is_alone and not timelock_has_failed }}"
-  when: timelock_has_failed
-
-- name: See that the first wave stays up
-  ansible.builtin.include_tasks: steps/first_wave.yml
-  run_once: "{{ timelock_is_alone and not timelock_opens_second_wave }}"
-  when: timelock_opens_second_wave
+- name: Recover from a failure, or see that the first wave stays up
+  ansible.builtin.import_tasks: steps/end.yml
 
 # Earlier releases offered this entry point for any procedure. It comes last, since skipped steps overwrite results.
 - name: Take another procedure, if the plan has one

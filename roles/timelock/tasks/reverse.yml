@@ -23,10 +23,8 @@
   when: timelock_goes_on
 
 - name: Put back a service that has failed so far
-  ansible.builtin.include_tasks: failure/decide.yml
+  ansible.builtin.import_tasks: failure/so_far.yml
   vars: {timelock_step: put_back}
-  run_once: "{{ timelock_is_alone and not timelock_has_failed }}"
-  when: [timelock_has_failed, timelock_awaits_put_back]
 
 # From here on the service can only finish its rollback.
 - name: (3/7) Configure for embedded timestamps
@@ -35,10 +33,8 @@
   when: timelock_goes_on
 
 - name: (4/7) Make the bound live, above TimeLock
-  ansible.builtin.include_tasks: rollback/restore.yml
-  vars: {timelock_step: reverse_restore}
-  run_once: "{{ timelock_is_for_one }}"
-  when: timelock_takes_part
+  ansible.builtin.import_tasks: steps/by_coordinator.yml
+  vars: {timelock_step: reverse_restore, timelock_step_file: rollback/restore.yml}
 
 - name: (5/7) Start the nodes
   ansible.builtin.include_tasks: rollback/start.yml
@@ -51,20 +47,11 @@
   when: timelock_goes_on
 
 - name: (7/7) Open the store, and report
-  ansible.builtin.include_tasks: rollback/open_and_report.yml
-  vars: {timelock_step: reverse_report}
-  run_once: "{{ timelock_is_for_one }}"
-  when: timelock_takes_part
+  ansible.builtin.import_tasks: steps/by_coordinator.yml
+  vars: {timelock_step: reverse_report, timelock_step_file: rollback/open_and_report.yml}
 
-- name: After a failure, put the service back or leave it held
-  ansible.builtin.include_tasks: failure/decide.yml
-  vars: {timelock_step: put_back}
-  when: timelock_awaits_put_back
-
-- name: See that the first wave stays up
-  ansible.builtin.include_tasks: steps/first_wave.yml
-  run_once: "{{ timelock_is_alone and not timelock_opens_second_wave }}"
-  when: timelock_opens_second_wave
+- name: Recover from a failure, or see that the first wave stays up
+  ansible.builtin.import_tasks: steps/end.yml
 
 # Earlier releases offered this entry point for any procedure. It comes last, since skipped steps overwrite results.
 - name: Take another procedure, if the plan has one

@@ -97,15 +97,9 @@ timelock_needs_all: >-
   {{ timelock_step in ['invalidate', 'read_back', 'rename_read_back'] and timelock_settings.view.kind == 'hosts'
      or timelock_step == 'invalidate' and not timelock_are_young }}
 timelock_are_young: "{{ timelock_of_coordinator.timelock_forwarded.young | default(true) }}"
-timelock_takes_part: "{{ timelock_goes_on and (timelock_is_coordinator or timelock_needs_all) }}"
-timelock_is_for_one: "{{ timelock_is_alone and not timelock_needs_all }}"
 timelock_awaits_put_back: >-
   {{ timelock_has_failed and timelock_coordinator in ansible_play_hosts
      and timelock_of_coordinator.timelock_left | default(none) is falsy }}
-timelock_opens_second_wave: >-
-  {{ timelock_goes_on and not timelock_has_turned | default(false) and timelock_steady_seconds | float > 0
-     and hostvars['localhost'].timelock_sizes | length > 1
-     and timelock_coordinator in hostvars['localhost'].timelock_order[:hostvars['localhost'].timelock_sizes[0]] }}
 
 # The coordinator's steps name the nodes that may start: see module_utils/planning/starts.py.
 timelock_starts_first: "{{ inventory_hostname in timelock_of_coordinator.timelock_read_back.nodes | default([]) }}"

@@ -32,7 +32,9 @@ description:
 
 PATIENCE_SECONDS = 3600
 WAYS = ("migrate", "automated", "reverse", "automatic", "rename", "rename_back", "new_list", "rehearse", "rolling")
-AROUND_A_STEP = tuple(f"{name}.yml" for name in (*WAYS, "abort", "handover", "note", "roll_back"))
+AROUND_A_STEP = tuple(
+    f"{name}.yml" for name in (*WAYS, "abort", "handover", "by_coordinator", "so_far", "end", "note", "roll_back")
+)
 
 
 def moment_of(when, step, task):

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# The end of a migration or a rename that has failed.
+# The end of a procedure that has failed. Only a migration and a rename turn back.
 - name: Put the service back, or leave it held
   ansible.builtin.include_tasks: failure/decide.yml
   vars: {timelock_step: put_back}

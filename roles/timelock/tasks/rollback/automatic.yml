@@ -33,10 +33,8 @@
   when: timelock_goes_on
 
 - name: (5/8) Make the bound live, above TimeLock
-  ansible.builtin.include_tasks: rollback/restore.yml
-  vars: {timelock_step: reverse_restore}
-  run_once: "{{ timelock_is_for_one }}"
-  when: timelock_takes_part
+  ansible.builtin.import_tasks: steps/by_coordinator.yml
+  vars: {timelock_step: reverse_restore, timelock_step_file: rollback/restore.yml}
 
 - name: (6/8) Start the nodes
   ansible.builtin.include_tasks: rollback/start.yml
@@ -49,10 +47,8 @@
   when: timelock_goes_on
 
 - name: (8/8) Open the store, and report
-  ansible.builtin.include_tasks: rollback/open_and_report.yml
-  vars: {timelock_step: reverse_report}
-  run_once: "{{ timelock_is_for_one }}"
-  when: timelock_takes_part
+  ansible.builtin.import_tasks: steps/by_coordinator.yml
+  vars: {timelock_step: reverse_report, timelock_step_file: rollback/open_and_report.yml}
 
 - name: Leave the service held if that has failed too
   ansible.builtin.include_tasks: failure/decide.yml

@@ -28,22 +28,16 @@
   when: timelock_goes_on
 
 - name: (4/8) Take the last timestamp of the old namespace
-  ansible.builtin.include_tasks: steps/rename_read.yml
-  vars: {timelock_step: rename_read}
-  run_once: "{{ timelock_is_for_one }}"
-  when: timelock_takes_part
+  ansible.builtin.import_tasks: steps/by_coordinator.yml
+  vars: {timelock_step: rename_read, timelock_step_file: steps/rename_read.yml}
 
 - name: (5/8) Fast-forward TimeLock to TS
-  ansible.builtin.include_tasks: steps/fast_forward.yml
-  vars: {timelock_step: fast_forward}
-  run_once: "{{ timelock_is_for_one }}"
-  when: timelock_takes_part
+  ansible.builtin.import_tasks: steps/by_coordinator.yml
+  vars: {timelock_step: fast_forward, timelock_step_file: steps/fast_forward.yml}
 
 - name: (6/8) Read back
-  ansible.builtin.include_tasks: steps/rename_read_back.yml
-  vars: {timelock_step: rename_read_back}
-  run_once: "{{ timelock_is_for_one }}"
-  when: timelock_takes_part
+  ansible.builtin.import_tasks: steps/by_coordinator.yml
+  vars: {timelock_step: rename_read_back, timelock_step_file: steps/rename_read_back.yml}
 
 - name: (7/8) Configure, and restart one node
   ansible.builtin.import_tasks: steps/restart_first.yml
@@ -51,10 +45,8 @@
   when: timelock_goes_on
 
 - name: (8/8) Report
-  ansible.builtin.include_tasks: steps/report.yml
-  vars: {timelock_step: rename_report}
-  run_once: "{{ timelock_is_for_one }}"
-  when: timelock_takes_part
+  ansible.builtin.import_tasks: steps/by_coordinator.yml
+  vars: {timelock_step: rename_report, timelock_step_file: steps/report.yml}
 
 - name: Leave the service held if that has failed too
   ansible.builtin.include_tasks: failure/decide.yml

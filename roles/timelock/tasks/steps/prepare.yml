@@ -24,7 +24,7 @@
 
     - name: Plan the service again, take its lock, and write down what is about to happen
       ansible.builtin.include_tasks: steps/take_lock.yml
-      run_once: "{{ timelock_is_for_one }}"
+      run_once: "{{ timelock_is_alone }}"
       when: timelock_is_coordinator
 
     # There is none if the coordinator has failed: the other nodes get here before its failure is noted.

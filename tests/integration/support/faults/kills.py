@@ -82,6 +82,7 @@ def tasks_in(file: Path):
 def _each(tasks: list[dict], folder: Path):
     for task in tasks:
         brought_in = task.get("ansible.builtin.import_tasks") or task.get("ansible.builtin.include_tasks")
+        brought_in = task.get("vars", {}).get("timelock_step_file", brought_in)
         if isinstance(brought_in, dict):
             brought_in = brought_in["file"]
         if brought_in and "{{" not in brought_in:
@@ -104,10 +105,16 @@ def tasks_of(step: str):
     folder = ROLES / "timelock/tasks"
     entries = (entry for way in PROCEDURES for entry in _read(folder / f"{steps_for_role(way)['files'][0]}.yml"))
     own = (entry for entry in entries if entry.get("vars", {}).get("timelock_step") == step)
-    files = (entry.get("ansible.builtin.import_tasks") or entry["ansible.builtin.include_tasks"] for entry in own)
+    files = map(_file_of, own)
     # That file gives a node back what the step prepare and its turn gave it, by the same tasks.
     for file in dict.fromkeys(file for file in files if file != "steps/rolling/former_list.yml"):
         yield from tasks_in(folder / file)
+
+
+def _file_of(entry: dict) -> str:
+    """The file with the tasks of a procedure's step."""
+    file = entry.get("ansible.builtin.import_tasks") or entry["ansible.builtin.include_tasks"]
+    return "failure/decide.yml" if file == "failure/so_far.yml" else entry["vars"].get("timelock_step_file", file)
 
 
 def effects_in(file: Path):

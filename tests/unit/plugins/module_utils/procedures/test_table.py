@@ -61,8 +61,9 @@ def tasks(name):
 def entries(way):
     """The entries of a way's file that belong to a step."""
     (file,) = steps.steps_for_role(way)["files"]
-    recover, own = "failure/recover.yml", tasks(f"{file}.yml")
-    own = [one for entry in own for one in (tasks(recover) if recover in entry.values() else [entry])]
+    own = tasks(f"{file}.yml")
+    for ending in ("steps/end.yml", "failure/recover.yml"):
+        own = [one for entry in own for one in (tasks(ending) if ending in entry.values() else [entry])]
     return [entry for entry in own if "timelock_step" in entry.get("vars", {})]
 
 
@@ -80,6 +81,14 @@ SAFE_ORDER = {
     "rolling": "prepare node_by_node rehearsal_report",
     steps.GO_BACK: "prepare quiet_stop go_back back_report",
 }
+
+
+def as_included(entry):
+    """For a step of the coordinator, the task that includes its file."""
+    if "timelock_step_file" not in entry["vars"]:
+        return entry
+    (include,) = tasks(entry["ansible.builtin.import_tasks"])
+    return {**include, "ansible.builtin.include_tasks": entry["vars"]["timelock_step_file"]}
 
 
 @pytest.mark.parametrize("way", steps.PROCEDURES)
@@ -104,9 +113,10 @@ def test_the_filter_names_the_steps_that_are_included_for_every_node():
 def test_every_step_is_skipped_after_a_failure_and_notes_its_own_by_one_rescue(way):
     for entry in entries(way):
         if entry["vars"]["timelock_step"] != steps.PUT_BACK:
+            entry = as_included(entry)
             imported = entry.get("ansible.builtin.import_tasks")
             (step,) = tasks(imported or entry["ansible.builtin.include_tasks"])
-            assert entry["when"] == ("timelock_takes_part" if "run_once" in entry else "timelock_goes_on")
+            assert entry["when"].partition(" and (")[0] == "timelock_goes_on"
             assert [task["ansible.builtin.import_tasks"] for task in step["rescue"]] == ["failure/note.yml"]
             # Ansible prints the name of an include, and not that of an import.
             assert ("{{ timelock_title }}" in [task["name"] for task in step["block"]]) == bool(imported)
@@ -115,7 +125,7 @@ def test_every_step_is_skipped_after_a_failure_and_notes_its_own_by_one_rescue(w
 @pytest.mark.parametrize("way", steps.PROCEDURES)
 def test_only_a_step_that_has_no_task_for_a_node_is_included_for_the_coordinator_alone(way):
     """The include is run once, and never the step: Ansible would fail every node with it."""
-    for entry in (entry for entry in entries(way) if entry.get("when") == "timelock_takes_part"):
+    for entry in (as_included(entry) for entry in entries(way) if "timelock_step_file" in entry["vars"]):
         (step,) = tasks(entry["ansible.builtin.include_tasks"])
         of_nodes = [task for task in step["block"] if "atlasdb.timelock.handover_step" not in task]
         assert {task["when"] for task in of_nodes} <= {"timelock_needs_all"}
@@ -141,6 +151,7 @@ def test_one_node_answers_for_all_only_that_an_include_is_not_needed():
     outer = [task for path in TASKS.rglob("*.yml") for task in tasks(path)]
     every = [*outer, *(inner for task in outer for inner in task.get("block", []))]
     asking = [task for task in every if "timelock_is_alone" in str(task.get("run_once"))]
+    asking = [task for task in asking if "timelock_is_coordinator" not in task["when"]]
     assert len(asking) > 4
     for task in asking:
         needed = task["when"] if isinstance(task["when"], str) else task["when"][0]
