@@ -25,6 +25,7 @@ CASES = {
     "quick": Case(Shape(3), 5, Bench.migrations),
     "slow": Case(Shape(3, JVM_SECONDS, JVM_SECONDS), 1, Bench.migrations),
     "wide": Case(Shape(12, JVM_SECONDS, JVM_SECONDS), 1, Bench.migrations),
+    "forty": Case(Shape(40, JVM_SECONDS, JVM_SECONDS), 1, Bench.migration),
     "plan": Case(Shape(200), 1, Bench.plans),
 }
 
@@ -43,14 +44,20 @@ def _by_one_restart(run: Measured, _round: Round) -> float:
     return run.seen.outage / (2 * JVM_SECONDS)
 
 
+def _by_one_gibibyte(run: Measured, _round: Round) -> float:
+    return run.usage.memory / 1024
+
+
 RATIOS = (
-    Ratio("wide", "outage / (one stop + one start)", _by_one_restart, 1.35),
+    Ratio("wide", "outage / (one stop + one start)", _by_one_restart, 1.25),
     Ratio("wide", "outage / the bare playbook's", lambda run, one: run.seen.outage / one["bare"].seen.outage, 0.7),
     Ratio("wide", "window / the bare playbook's", lambda run, one: run.seen.window / one["bare"].seen.window, 0.7),
     Ratio(
         "wide", "error of the plan's estimate / outage",
         lambda run, _one: abs(run.expected_outage / run.seen.outage - 1), 0.2,
     ),
+    Ratio("forty", "outage / (one stop + one start)", _by_one_restart, 1.5),
+    Ratio("forty", "peak memory / 1 GiB", _by_one_gibibyte, 1),
     Ratio("slow", "outage / (one stop + one start)", _by_one_restart, 1.15),
     Ratio(
         "quick", "overhead / the bare playbook's",
@@ -60,11 +67,22 @@ RATIOS = (
         "quick", "processor of the whole run / of a ping of the three",
         lambda run, one: run.processor / one["ping"].processor, 1.25, times_the_release=True,
     ),
-    Ratio("plan", "whole run / one ping", lambda run, one: run.clock / one["ping"].clock, 2),
+    Ratio("plan", "whole run / one ping", lambda run, one: run.clock / one["ping"].clock, 1.5),
+    Ratio("plan", "peak memory / 1 GiB", _by_one_gibibyte, 1),
+    Ratio(
+        "plan", "peak memory / that of a quarter of the fleet",
+        lambda run, one: run.usage.memory / one["quarter"].usage.memory, 4,
+    ),
 )  # fmt: skip
 
 SEEN = ("outage", "window", "overhead")
-PLAYED = {"ping": "ping", "bare": "bare playbook", "release": "0.3.0", "checkout": "this version"}
+PLAYED = {
+    "ping": "ping",
+    "bare": "bare playbook",
+    "release": "0.3.0",
+    "checkout": "this version",
+    "quarter": "a quarter of the nodes",
+}
 
 SECTION = f"""\
 ## One service
@@ -77,6 +95,7 @@ SECTION = f"""\
 | `quick` | three, which stop and start at once |
 | `slow` | three, which take {JVM_SECONDS} s to stop and {JVM_SECONDS} s to start, as a JVM does |
 | `wide` | twelve such nodes |
+| `forty` | forty such nodes, with this version alone |
 | `plan` | 200 that run, in services of {NODES_OF_A_PLANNED_SERVICE}, with one session each |
 
 The nodes are the lab's, PostgreSQL is real, and the three TimeLock servers are simulated. All of them run on one
@@ -87,14 +106,18 @@ stops all nodes, starts one, and then the others. Both are watched from outside 
 - *window*: from the first node told to stop to the last node that serves again;
 - *overhead*: the window without the slowest stop, the first start, and the slowest of the other starts.
 {{remarks}}
-Medians, in seconds:
+Medians, with times in seconds:
 
-| case | rounds | | outage | window | overhead | whole run | processor |
-|---|---|---|---|---|---|---|---|
+| case | rounds | | outage | window | overhead | whole run | processor | memory, MiB | the lab's share, % |
+|---|---|---|---|---|---|---|---|---|---|
 {{seconds}}
 
 - *Ping* is one run of `ansible -m ping` on the same hosts.
 - *Processor* is that of Ansible, its workers, and the modules that they wait for on a local connection.
+- *Memory* is the peak of Ansible with its workers (proportional set size, read once a second).
+- *The lab's share* is about what an outage has besides one stop and one start: the time until the last node is told to
+  stop, and from the end of the last stop to the first start. It is the part of the machine's processor time there that
+  goes to the nodes, their modules, the servers and the observer. In a real fleet that work is done on other machines.
 - Machine: {{machine}}.
 - Load of the machine: {{load}}.
 - Connection: {{connection}}, pipelining, {FORKS} forks. Ansible and the nodes' Python are as a user has them.
@@ -123,7 +146,8 @@ def describe(case: str, played: Round) -> str:
     for name, run in played.items():
         seen = "".join(f"{one} {getattr(run.seen, one):.2f}, " for one in SEEN if run.seen != UNWATCHED)
         expected = f", expected outage {run.expected_outage}" if run.expected_outage else ""
-        lines.append(f"{case}, {PLAYED[name]}: {seen}whole {run.clock:.1f}, processor {run.processor:.1f}{expected} s")
+        used = f"whole {run.clock:.1f}, processor {run.processor:.1f}{expected} s, {run.usage.memory:.0f} MiB"
+        lines.append(f"{case}, {PLAYED[name]}: {seen}{used}")
     return "\n".join(lines)
 
 
@@ -169,4 +193,6 @@ def _seconds(case: str, name: str, rounds: Sequence[Round]) -> str:
     seen = [[getattr(run.seen, one) for run in runs if run.seen != UNWATCHED] for one in SEEN]
     columns = [*seen, [run.clock for run in runs], [run.processor for run in runs]]
     cells = [f"{percentile(column, 0.5):.1f}" if column else "" for column in columns]
+    shares = [100 * run.share_of_lab for run in runs if run.share_of_lab is not None]
+    cells += [f"{percentile(one, 0.5):.0f}" if one else "" for one in ([run.usage.memory for run in runs], shares)]
     return f"| `{case}` | {len(rounds)} | {PLAYED[name]} | {' | '.join(cells)} |"

@@ -11,6 +11,7 @@ are measured by one rule.
 from __future__ import annotations
 
 import contextlib
+import re
 import shlex
 import threading
 import time
@@ -18,6 +19,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from bench.usage import Span
 from lab.service import Node, Service
 
 POLL_SECONDS = 0.02
@@ -34,9 +36,15 @@ exit $status
 SHELL = """\
 #!/bin/sh
 # what a module starts in its turn is none of Ansible's executions
-[ "$BENCH_INSIDE" ] || echo "execution $(date +%s.%N)" >>{calls}
-BENCH_INSIDE=1 exec /bin/sh "$@"
+[ "$BENCH_INSIDE" ] && exec /bin/sh "$@"
+echo "execution $(date +%s.%N)" >>{calls}
+BENCH_INSIDE=1 /bin/sh "$@"
+status=$?
+{{ date +%s.%N; times; }} >>{costs}
+exit $status
 """
+COST = re.compile(r"^([\d.]+)\n.*\n(\d+)m([\d.]+)s (\d+)m([\d.]+)s$", re.MULTILINE)
+"""When an execution ended, and the user and system time of its processes."""
 
 
 @dataclass
@@ -76,6 +84,13 @@ def figures(timelines: dict[str, Timeline], coordinator: str) -> Figures:
     )
 
 
+def beyond_one_restart(timelines: dict[str, Timeline]) -> list[Span]:
+    """What an outage has besides one stop and one start: until the last stop begins, and from its end to a start."""
+    stops = [line.stop_began for line in timelines.values()]
+    stopped = max(line.stop_ended for line in timelines.values())
+    return [(min(stops), max(stops)), (stopped, min(line.start_began for line in timelines.values()))]
+
+
 def in_window(line: Timeline, began: float, ended: float) -> int:
     """Ansible's calls on the node in the service's window, with the one that stopped it, which may be before that."""
     stopping = max((call for call in line.executions if call <= line.stop_began), default=began)
@@ -99,11 +114,23 @@ class Observer:
             node.script.rename(inner)
             _write(node.script, SCRIPT, name=node.name, inner=inner, calls=self._calls(node))
             shells[node.name] = str(self._folder / f"shell-{node.name}")
-            _write(Path(shells[node.name]), SHELL, calls=self._calls(node))
+            _write(Path(shells[node.name]), SHELL, calls=self._calls(node), costs=self._costs(node))
         return shells
 
     def _calls(self, node: Node) -> Path:
         return self._folder / f"calls-{node.name}"
+
+    def _costs(self, node: Node) -> Path:
+        return self._folder / f"costs-{node.name}"
+
+    def processor_of_modules(self, span: Span) -> float:
+        """The seconds of Ansible's executions on the nodes that have ended in the span."""
+        costs = (map(float, cost) for node in self._nodes for cost in COST.findall(self._costs(node).read_text()))
+        return sum(
+            60 * (user_minutes + system_minutes) + user + system
+            for ended, user_minutes, user, system_minutes, system in costs
+            if span[0] <= ended <= span[1]
+        )
 
     @contextlib.contextmanager
     def watching(self) -> Iterator[None]:

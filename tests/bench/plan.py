@@ -9,9 +9,7 @@ usage: python -m bench.plan [--services 1,100,1000]
 from __future__ import annotations
 
 import argparse
-import contextlib
 import os
-import re
 import tempfile
 import time
 from pathlib import Path
@@ -19,10 +17,11 @@ from statistics import median
 
 from bench.side_by_side import AS_A_USER, NODES_PYTHON
 from bench.table import Budget, budgets, machine
+from bench.usage import watch
 from lab.lab import Lab, services_named
 from lab.layout import DEFAULT_VERSION
 from lab.service import Service
-from support.fleets.fleet import Fleet, Run, fleet, new_lab
+from support.fleets.fleet import Fleet, fleet, new_lab
 
 TURN = "Hand over"
 VERDICT = "Evaluate how every service ended"
@@ -64,7 +63,7 @@ def measure(lab: Lab, folder: Path, count: int) -> list[list[float]]:
         whole.set(timelock_skip_refused=True, **NODES_PYTHON)
         began = time.monotonic()
         run = whole.begin("migrate.yml", **AS_A_USER)
-        memory = _peak_memory(run)
+        memory = watch(run.process).memory
         if not run.ok:
             raise RuntimeError(run.tail)
         running.assert_on_timelock()
@@ -84,18 +83,6 @@ def _kept(services: Fleet) -> float:
     """KiB of what the look at a node registers."""
     (size,) = services.play("../tests/bench/kept.yml").said("Say how much is kept")
     return int(size) / 1024
-
-
-def _peak_memory(run: Run) -> float:
-    """Wait for the run's end. Its largest size until then, with its workers, in MiB."""
-    peak, own = 0, str(run.process.pid)
-    while run.process.poll() is None:
-        with contextlib.suppress(OSError):
-            workers = Path(f"/proc/{own}/task/{own}/children").read_text().split()
-            sizes = "".join(Path(f"/proc/{pid}/smaps_rollup").read_text() for pid in [own, *workers])
-            peak = max(peak, sum(map(int, re.findall(r"^Pss: +(\d+)", sizes, re.MULTILINE))))
-        time.sleep(1)
-    return peak / 1024
 
 
 def _budgets(medians: dict[int, list[float]]) -> str:

@@ -25,7 +25,8 @@ from typing import NamedTuple
 import yaml
 
 from bench import ssh
-from bench.observed import Figures, Observer, figures
+from bench.observed import Figures, Observer, beyond_one_restart, figures
+from bench.usage import Usage, watch
 from lab import inventory, playbooks, processes
 from lab.lab import END_GRACE_SECONDS, Lab, services_named
 from lab.layout import DEFAULT_VERSION
@@ -52,16 +53,21 @@ class Shape(NamedTuple):
 
 
 class Measured(NamedTuple):
-    """The seconds of a command, by the clock and of the processor; what the observer saw; the plan's estimate."""
+    """The seconds of a command, by the clock and of the processor; what the observer saw; the plan's estimate.
+
+    `share_of_lab`: of the machine's processor time in `beyond_one_restart`, the part that is not the controller's.
+    """
 
     clock: float
     processor: float
     seen: Figures = UNWATCHED
     expected_outage: float = 0
+    usage: Usage = Usage()
+    share_of_lab: float | None = None
 
 
 Round = dict[str, Measured]
-"""By what was played: `bare`, `ping`, `checkout`, `release`, `reverse`."""
+"""By what was played: `bare`, `ping`, `checkout`, `release`, `reverse`, `quarter`."""
 
 
 @dataclass
@@ -87,17 +93,23 @@ class Bench:
                 played["release"] = service.migrate(self.release)
         return played
 
+    def migration(self, shape: Shape) -> Round:
+        """This version alone. A bare restart of a service that wide takes minutes."""
+        with self._new_service(shape) as service:
+            return {"checkout": service.migrate()}
+
     def there_and_back(self, shape: Shape) -> Round:
         with self._new_service(shape) as service:
             return {"checkout": service.migrate(), "reverse": service.observe("playbooks/reverse.yml")}
 
     def plans(self, shape: Shape) -> Round:
-        """A fleet of so many running nodes is pinged and planned."""
+        """A fleet of so many running nodes is pinged and planned, and a quarter of it is planned alone."""
         count = shape.nodes // NODES_OF_A_PLANNED_SERVICE
         # One PostgreSQL has no room for eight sessions of each.
         with self._new_services(count, NODES_OF_A_PLANNED_SERVICE, sessions=1) as services:
             fleet = _Fleet(self, services)
-            return {"ping": fleet.ping(), "checkout": fleet.play("playbooks/plan.yml")}
+            played = {"ping": fleet.ping(), "checkout": fleet.play("playbooks/plan.yml")}
+            return {**played, "quarter": _Fleet(self, services[-max(count // 4, 1) :]).play("playbooks/plan.yml")}
 
     @contextlib.contextmanager
     def _new_services(self, count: int, nodes: int, sessions: int = 0) -> Iterator[list[Service]]:
@@ -158,7 +170,7 @@ class _Fleet:
 
     def __init__(self, bench: Bench, services: list[Service]):
         self.folder = bench.folder / services[0].name
-        self.folder.mkdir(parents=True)
+        self.folder.mkdir(parents=True, exist_ok=True)
         rendered = inventory.render(bench.lab.layout, services, bench.lab.settings.timelock_urls)
         self.all = yaml.safe_load(rendered)["all"]
         self.all["vars"] |= {"ansible_python_interpreter": sys.executable, "ansible_pipelining": True}
@@ -184,13 +196,15 @@ class _Fleet:
         other = {"ANSIBLE_COLLECTIONS_PATH": str(collection.parents[2])} if collection else {}
         began, used = time.monotonic(), _processor_of_children()
         with log.open("wb") as output:
-            done = subprocess.run(
+            run = subprocess.Popen(
                 command, cwd=collection or playbooks.ROOT, env=playbooks.environment(**other),
-                stdin=subprocess.DEVNULL, stdout=output, stderr=output, check=False,
+                stdin=subprocess.DEVNULL, stdout=output, stderr=output,
             )  # fmt: skip
-        if done.returncode != 0:
+            with run:
+                usage = watch(run)
+        if run.returncode != 0:
             raise RuntimeError("\n".join(log.read_text(errors="replace").splitlines()[-TAIL_LINES:]))
-        return Measured(time.monotonic() - began, _processor_of_children() - used)
+        return Measured(time.monotonic() - began, _processor_of_children() - used, usage=usage)
 
 
 def _processor_of_children() -> float:
@@ -204,6 +218,7 @@ class _WatchedService(_Fleet):
     def __init__(self, bench: Bench, service: Service, shape: Shape):
         super().__init__(bench, [service])
         self.service = service
+        self.is_local = not bench.login
         self.observer = Observer(service, self.folder)
         shells = self.observer.wrap()
         for node in service.nodes:
@@ -214,7 +229,15 @@ class _WatchedService(_Fleet):
     def observe(self, playbook: Path | str, collection: Path | None = None) -> Measured:
         with self.observer.watching():
             measured = self.play(playbook, collection)
-        return measured._replace(seen=figures(self.observer.timelines(), self.service.nodes[0].name))
+        timelines = self.observer.timelines()
+        machine = controller = 0.0
+        for span in beyond_one_restart(timelines):
+            busy, run = measured.usage.between(span)
+            # On a local connection the workers wait for the modules, whose time then counts as theirs.
+            modules = self.observer.processor_of_modules(span) if self.is_local else 0
+            machine, controller = machine + busy, controller + max(run - modules, 0)
+        seen = figures(timelines, self.service.nodes[0].name)
+        return measured._replace(seen=seen, share_of_lab=1 - controller / machine if machine else None)
 
     def migrate(self, collection: Path | None = None) -> Measured:
         measured = self.observe("playbooks/migrate.yml", collection)

@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 
 from bench.cases import compare_with_budgets
-from bench.observed import Figures, Timeline, figures
+from bench.observed import Figures, Timeline, beyond_one_restart, figures
 from bench.rounds import Bench, Measured, Shape
 from bench.table import Budget, budgets, percentile, tell
 from support.fleets.fleet import new_lab
@@ -29,6 +29,8 @@ def test_a_migration_calls_a_node_twice_inside_the_window_and_is_measured_as_a_b
         assert found.window >= found.outage > 0
         assert found.overhead > 0
     assert played["checkout"].processor > played["bare"].processor > 0
+    assert 30 < played["checkout"].usage.memory < 1024
+    assert 0 < played["checkout"].share_of_lab < 1
 
 
 def test_a_budget_that_follows_from_the_release_is_compared_only_where_that_was_measured():
@@ -46,14 +48,13 @@ def test_a_budget_that_follows_from_the_release_is_compared_only_where_that_was_
 
 
 def test_overhead_is_the_window_without_what_the_service_itself_takes():
-    found = figures(
-        {
-            "a": Timeline(10.0, 11.0, 15.0, 17.0, [9.0, 9.9, 14.9, 20.0, 21.1]),
-            "b": Timeline(10.5, 12.5, 18.0, 19.0, [9.8, 10.4, 13.0, 17.9]),
-            "c": Timeline(10.0, 11.0, 18.0, 21.0, [9.9, 17.9]),
-        },
-        "a",
-    )
+    timelines = {
+        "a": Timeline(10.0, 11.0, 15.0, 17.0, [9.0, 9.9, 14.9, 20.0, 21.1]),
+        "b": Timeline(10.5, 12.5, 18.0, 19.0, [9.8, 10.4, 13.0, 17.9]),
+        "c": Timeline(10.0, 11.0, 18.0, 21.0, [9.9, 17.9]),
+    }
+    found = figures(timelines, "a")
+    assert beyond_one_restart(timelines) == [(10.0, 10.5), (12.5, 15.0)]
     assert (found.outage, found.window) == (7.0, 11.0)
     assert found.overhead == pytest.approx(11.0 - 2.0 - 2.0 - 3.0)
     assert found.executions == {"a": 3, "b": 3, "c": 2}
