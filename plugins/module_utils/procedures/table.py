@@ -189,6 +189,6 @@ def steps_for_role(procedure: str) -> Result:
     includes = _includes(procedure)
     return {
         "files": [PROCEDURES[procedure]],
-        "by_all": [step for step, include in includes.items() if "run_once" not in include],
+        "by_all": [step for step, include in includes.items() if "timelock_step_file" not in include["vars"]],
         "titles": {step: include["name"] for step, include in includes.items()},
     }

@@ -18,6 +18,7 @@ from support.fleets.fleet import Run, fleet, lab
 __all__ = ["lab"]
 
 REFUSAL = "The balancer takes nobody"
+NO_ANSWER = "balancer cannot be reached: "
 TOLD = "{{ told }}.yml"
 
 
@@ -200,8 +201,8 @@ def test_a_balancer_that_does_not_answer_for_the_first_node_keeps_no_node_down(l
         processes = [node.process() for node in services.nodes]
         balancer.leave(_gets_no_answer(first, tmp_path))
         run = services.play("migrate.yml")
-        said = f"hook-failed: {first.name}: atlasdb_before_stop_tasks failed: balancer cannot be reached: "
-        assert not run.ok and any(said in line for line in run.verdict), run.tail
+        said = f"hook-failed: {first.name}: atlasdb_before_stop_tasks failed: "
+        assert not run.ok and any(said in line and NO_ANSWER in line for line in run.verdict), run.tail
         assert [node.process() for node in services.nodes] == processes
         assert balancer.heard()["join"] == {first.name, second.name}
 
@@ -209,7 +210,7 @@ def test_a_balancer_that_does_not_answer_for_the_first_node_keeps_no_node_down(l
         balancer.join(_gets_no_answer(first, tmp_path))
         run = services.play("migrate.yml")
         said = f"hook-failed: atlasdb_after_start_tasks failed on {first.name}: "
-        assert not run.ok and any(said in line and "no route to host" in line for line in run.verdict), run.tail
+        assert not run.ok and any(said in line and NO_ANSWER in line for line in run.verdict), run.tail
         assert services.modes() == _modes(services.services[0], "timelock")
         assert balancer.heard()["join"] == {second.name}
 
