@@ -76,6 +76,8 @@ class _CompilingOnce(zipimport.zipimporter):
 
 def main() -> None:
     sys.path_hooks.insert(0, _CompilingOnce)
+    # Otherwise Python looks through all imported code for garbage, again and again, and once more as it ends.
+    gc.disable()
     # Only what is needed is imported. Ansible finds what to pack by these statements.
     from ..module_utils.node.module_base import run_operation
 
@@ -91,8 +93,8 @@ def main() -> None:
     else:
         AnsibleModule(ARGUMENT_SPEC, supports_check_mode=True)  # refuses, and names the choices
         return
-    # Otherwise Python looks through all imported code for garbage, and once more as it ends.
     gc.freeze()
+    gc.enable()
     run_operation(OPERATION, **ARGUMENT_SPEC)
 
 

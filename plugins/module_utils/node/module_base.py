@@ -102,8 +102,9 @@ def locked(beside: Beside, module: AnsibleModule, result: dict) -> Iterator[bool
 
 def _detach(module: AnsibleModule) -> None:
     """Exit the module, and return in a process that has its lock, and outlives the connection."""
-    # The probe imports this at its first use. By then Ansible has deleted the module's code.
-    importlib.import_module(".processes.health", __package__)
+    # The probe imports this when it first asks a started node. By then Ansible has deleted the module's code.
+    if module.params["state"] not in ("offline", "held", "proved"):
+        importlib.import_module(".processes.health", __package__)
     if os.fork():
         module.exit_json(changed=False, under_way=True)
     os.setsid()

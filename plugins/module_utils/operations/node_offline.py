@@ -15,7 +15,6 @@ from ..addresses import Endpoints
 from ..look import Pid
 from ..node.files.epoch import MIGRATE, REHEARSE, RENAME, REPAIR, REVERSE, SERVER_LIST, obey, require_current
 from ..node.files.lock import WARNINGS
-from ..node.hold_trial import try_hold
 from ..node.module_base import Operation, effect_arguments, locked, run_of
 from ..node.moved_link import moved_link
 from ..node.node import Node
@@ -56,6 +55,9 @@ def node_offline(module: AnsibleModule, result: dict[str, Any]) -> None:
         require_current(node.install, run)
         result["changed"] = state == "tried" or (state != "proved" and would_change(node, stop, planned))
         return
+    if state == "tried":
+        # A stop would compile all that starts a node. And in the background the module's code is deleted already.
+        from ..node.hold_trial import try_hold
     with locked(node.install, module, result) as is_done:
         obey(node.install, run, holds=state in ("offline", "held"))
         restarts = Restarts(node)
