@@ -12,6 +12,7 @@ from __future__ import annotations
 import copy
 import io
 import multiprocessing
+import multiprocessing.connection
 import os
 import pickle
 import secrets
@@ -19,10 +20,13 @@ import sys
 import threading
 from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager
+from functools import partial
+from types import CodeType
 from typing import Any
 
 from ansible import context
 from ansible._internal._task import TaskContext
+from ansible._internal._templating._jinja_bits import AnsibleEnvironment
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
 from ansible.executor.process.worker import WorkerProcess
 from ansible.executor.task_executor import TaskExecutor
@@ -34,6 +38,7 @@ from ansible.playbook.play import Play
 from ansible.playbook.role import Role
 from ansible.playbook.role_include import IncludeRole
 from ansible.playbook.task import Task
+from ansible.plugins.strategy import StrategyBase
 from ansible.utils import vars as unique_ids
 from ansible.vars.manager import VariableManager
 
@@ -131,6 +136,38 @@ def fork_only_with(lock: AbstractContextManager[object]) -> None:
             start(worker)
 
     WorkerProcess.start = start_with_lock
+
+
+def sleep_while_forks_are_busy() -> None:
+    """From now on Ansible sleeps until a worker ends. It would ask each of them thousands of times a second."""
+    queue_task = StrategyBase._queue_task
+
+    def queue_when_free(strategy: StrategyBase, *args: Any, **kwargs: Any) -> None:
+        while all(worker and worker.is_alive() for worker in strategy._workers):
+            # What a worker has forked may keep its sentinel open.
+            multiprocessing.connection.wait([worker.sentinel for worker in strategy._workers], timeout=0.05)
+        queue_task(strategy, *args, **kwargs)
+
+    StrategyBase._queue_task = queue_when_free
+
+
+def compile_through(code_of: Callable[[str, Callable[[], CodeType]], CodeType]) -> None:
+    """From now on the tasks of the collection's roles get a template's code from ``code_of``.
+
+    It is given a text that stands for the template, and the function that compiles it.
+    """
+    compile_template = AnsibleEnvironment.compile
+
+    def compile_or_recall(environment: AnsibleEnvironment, source: Any, *args: Any, **kwargs: Any) -> Any:
+        compile_anew, task = partial(compile_template, environment, source, *args, **kwargs), running_task()
+        role = task and role_of(task)
+        # A condition comes parsed. What a backslash means, and an overlay's syntax, depend on more than the text.
+        text = f"text {source}" if isinstance(source, str) else f"tree {source!r}"
+        is_plain = not (args or kwargs or environment.overlayed or "\\" in text)
+        is_ours = role and role._role_collection == "atlasdb.timelock"
+        return code_of(text, compile_anew) if is_plain and is_ours else compile_anew()
+
+    AnsibleEnvironment.compile = compile_or_recall
 
 
 def fail_if_unreachable(mark: str) -> None:

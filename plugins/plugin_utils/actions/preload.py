@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Load plugins once a run, and not once for each task and host.
+"""Load plugins and compile templates once a run, and not once for each task and host.
 
 Ansible imports a task's action in its own process, and then forks a worker for each host. What a worker loads is lost
 when the task ends, and Ansible keeps no compiled code of a collection.
@@ -12,10 +12,14 @@ from __future__ import annotations
 
 import gc
 from contextlib import suppress
+from functools import cache
 from importlib import import_module
 
 from ansible import context
 from ansible.plugins.loader import filter_loader, test_loader
+
+from .. import ansible_insides as insides
+from .shared_code import SharedCode
 
 _PLUGINS = "ansible_collections.atlasdb.timelock.plugins"
 
@@ -37,5 +41,12 @@ def preload(*plugins: str) -> None:
     for profile in ("c2m", "m2c"):
         with suppress(ImportError):  # Ansible may move these.
             import_module(f"ansible.module_utils._internal._json._profiles._module_legacy_{profile}")
+    _spare_the_processor()
     # Otherwise each worker's garbage collector writes to the memory shared with the run, which copies it.
     gc.freeze()
+
+
+@cache
+def _spare_the_processor() -> None:
+    insides.compile_through(SharedCode().code_of)
+    insides.sleep_while_forks_are_busy()

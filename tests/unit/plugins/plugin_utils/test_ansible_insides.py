@@ -19,6 +19,7 @@ INSIDES = PLUGINS / "plugin_utils" / "ansible_insides.py"
 
 USED = {
     "ansible._internal._task": ["class TaskContext"],
+    "ansible._internal._templating._jinja_bits": ["class AnsibleEnvironment(SandboxedEnvironment)"],
     "ansible.executor.process.worker": [
         "self._final_q = ", "self._play_context = ", "display.set_queue(", "def start(self)",
     ],
@@ -42,7 +43,7 @@ USED = {
     "ansible.playbook.task": ["self._role = ", "self._parent = ", "self.implicit = "],
     "ansible.plugins.strategy": [
         "self._tqm = ", "Thread(target=results_thread_main, args=(self,))", "getattr(display, result.method)",
-        "self._tqm.send_callback(",
+        "self._tqm.send_callback(", "def _queue_task(self", "self._workers = tqm._workers",
     ],
     "ansible.utils.display": ["self._final_q.send_display(", "self._final_q.send_prompt(", "seconds=seconds"],
     "ansible.utils.vars": ["random_int[0:4]"],
