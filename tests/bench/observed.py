@@ -11,6 +11,7 @@ are measured by one rule.
 from __future__ import annotations
 
 import contextlib
+import os
 import re
 import shlex
 import threading
@@ -139,20 +140,33 @@ class Observer:
         self._watching.set()
         for node in self._nodes:
             self._calls(node).write_text("")
-        threads = [threading.Thread(target=self._watch, args=(node,)) for node in self._nodes]
-        for thread in threads:
-            thread.start()
+        thread = threading.Thread(target=self._watch_starts)
+        thread.start()
         try:
             yield
         finally:
             self._watching.clear()
-            for thread in threads:
-                thread.join()
+            thread.join()
+
+    def _watch_starts(self) -> None:
+        """One thread waits for all starts: one for each node would take a good part of a core from what is measured."""
+        sizes = dict.fromkeys(range(len(self._nodes)), 0)
+        files, watchers = [str(self._calls(node)) for node in self._nodes], []
+        while self._watching.is_set():
+            for number, before in list(sizes.items()):
+                sizes[number] = os.path.getsize(files[number])
+                if sizes[number] != before and "start" in Path(files[number]).read_text():
+                    del sizes[number]
+                    watchers.append(threading.Thread(target=self._watch, args=(self._nodes[number],)))
+                    watchers[-1].start()
+            time.sleep(POLL_SECONDS)
+        for watcher in watchers:
+            watcher.join()
 
     def _watch(self, node: Node) -> None:
         """Notes when the node first serves after its start. To ask it at other times would slow what is measured."""
         while self._watching.is_set():
-            if "start" in self._calls(node).read_text() and node.health() is None:
+            if node.health() is None:
                 self._served[node.name] = time.time()
                 return
             time.sleep(POLL_SECONDS)
