@@ -39,8 +39,11 @@ class Usage(NamedTuple):
 
     def between(self, span: Span) -> tuple[float, float]:
         """The processor seconds of the machine and of the run, between the samples nearest to the span's ends."""
-        first, last = (min(self.samples, key=lambda one, at=at: abs(one.at - at)) for at in span)
+        first, last = map(self._nearest, span)
         return last.machine - first.machine, last.run - first.run
+
+    def _nearest(self, at: float) -> Sample:
+        return min(self.samples, key=lambda one: abs(one.at - at))
 
 
 def watch(run: subprocess.Popen) -> Usage:
