@@ -114,7 +114,8 @@ def with_plan(line: Line, plan: dict, settings: dict) -> Line:
 
     A killed run leaves them nowhere else.
     """
-    line = {**line, "plan": {key: value for key, value in plan.items() if key not in _NOT_TOLD_OF_A_PLAN}}
+    line = line.copy()
+    line["plan"] = {key: value for key, value in plan.items() if key not in _NOT_TOLD_OF_A_PLAN}
     for key in SETTINGS:
         line[key] = settings.get(key)
     return line

@@ -15,7 +15,7 @@ from ...module_utils.printable import printable
 from ...module_utils.refusal import Refusal
 from ...module_utils.run.holder import holder_gone, holder_of_worker
 from ...module_utils.run.operation import Call, Caller, Result
-from ...module_utils.stores.record import Document
+from ...module_utils.stores.record import Document, Holder
 from .journalled import TaskJournal
 
 
@@ -52,6 +52,7 @@ class TaskCaller(Caller):
         if journal and arguments.get("changes") and (summary := journal.summary()) is not None:
             arguments["changes"] = {**arguments["changes"], **Document(journal=summary)}
         result = self._run(call._replace(arguments=arguments))
-        if result.get("code") == "operator-locked" and "holder" in result and holder_gone(result["holder"]):
-            return self._run(call._replace(arguments={**arguments, "take_over": result["holder"]["run_id"]}))
+        other: Holder | None = result.get("holder") if result.get("code") == "operator-locked" else None
+        if other and holder_gone(other):
+            return self._run(call._replace(arguments={**arguments, "take_over": other["run_id"]}))
         return result

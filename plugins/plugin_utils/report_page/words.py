@@ -13,7 +13,7 @@ from ...module_utils.procedures.table import PUT_BACK, steps_of
 from ...module_utils.report.history import BOUND, FRESH
 from ...module_utils.run import journal
 from ...module_utils.stores.clients.sessions import HOSTS, NODES, STORE
-from ...module_utils.stores.record import record_in
+from ...module_utils.stores.record import Effect, record_in
 
 _SESSIONS = {
     STORE: "the database's own list of its sessions",
@@ -112,7 +112,8 @@ def _of_numbers(service: dict) -> list:
     if given and end["ts"]:
         above = "above TS" if int(given) > int(end["ts"]) else "not above TS"
         said.append(f"TimeLock gave {grouped(given)} after it was fast-forwarded, {above}.")
-    came = [one["came"] for one in end["effects"] if one["effect"] == journal.EFFECTS["timestamp_invalidate"]]
+    effects: list[Effect] = end["effects"]
+    came = [one["came"] for one in effects if one["effect"] == journal.EFFECTS["timestamp_invalidate"]]
     if journal.CHANGED in came:
         said.append("The old timestamp service was invalidated, on condition that its bound was still TS.")
     elif journal.UNCHANGED in came:

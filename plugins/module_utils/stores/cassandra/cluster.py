@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Queries about a Cassandra cluster: its identity, its schema and its CQL sessions."""
+"""Queries about a Cassandra cluster: its identity, its nodes and its schema."""
 
 from __future__ import annotations
 
@@ -13,8 +13,6 @@ from dataclasses import dataclass
 from ...identity import Identity
 from ...refusal import Refusal
 from .connection import CassandraConnection, NotUnderstood
-
-CLIENTS = "system_views.clients"
 
 
 @dataclass(frozen=True)
@@ -118,31 +116,3 @@ def keyspaces(connection: CassandraConnection) -> list:
     except NotUnderstood:  # before 3.0
         rows = connection.look("SELECT keyspace_name FROM system.schema_keyspaces")
     return [row["keyspace_name"] for row in rows]
-
-
-def cql_clients(connection: CassandraConnection) -> list:
-    """The clients with a CQL connection to any node, ours among them: ``address``, ``port``, ``user``, ``application``.
-
-    Every node is asked, because each lists only its own clients (since 4.0). A node that does not answer is skipped:
-    session_view already reports this view as incomplete.
-    """
-    found = []
-    for host in connection.hosts():
-        try:
-            rows = connection.look(f"SELECT address, port, username, driver_name FROM {CLIENTS}", host=host)
-        except NotUnderstood:
-            continue
-        except Refusal as refusal:
-            if refusal.code != "kvs-unreachable":
-                raise
-            continue
-        found += [
-            {
-                "user": row["username"] or "",
-                "application": row["driver_name"] or "",
-                "address": str(row["address"]),
-                "port": row["port"],
-            }
-            for row in rows
-        ]
-    return found

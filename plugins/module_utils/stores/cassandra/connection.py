@@ -19,6 +19,7 @@ from ...refusal import Refusal
 from ...route import Route, current_route, with_route_obstacle
 from ...tls.context import client_context
 from ..interface import REJECTED, stray_space
+from ..session_names import Session
 
 _LACKING = "is missing.", "Run: pip install cassandra-driver."
 try:
@@ -229,7 +230,7 @@ class CassandraConnection:
                 continue  # closed meanwhile
         return ends
 
-    def tells_own(self) -> Callable[[dict], bool]:
+    def tells_own(self) -> Callable[[Session], bool]:
         """A predicate that recognises our own connections among the clients that the cluster lists.
 
         Forwarded connections come from unknown ports of another host. They are recognised by our login and this driver,

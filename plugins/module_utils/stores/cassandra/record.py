@@ -23,6 +23,7 @@ from .. import lock
 from ..record import Document, Holder, Record
 from . import cluster as cassandra_cluster
 from .connection import CassandraConnection
+from .replication import as_cql, covers, together
 from .rights import RECORD_KEYSPACE, missing_rights
 from .row import TABLE
 
@@ -57,9 +58,9 @@ class CassandraRecord:
         return Refusal(
             "kvs-record-at-risk",
             f"The keyspace {RECORD_KEYSPACE}, which holds the records of runs, has fewer copies than {self._keyspace}: "
-            f"{_shown(there)} against {_shown(own)}.",
+            f"{as_cql(there)} against {as_cql(own)}.",
             "While no playbook works on a service of this cluster, run: "
-            f"ALTER KEYSPACE {RECORD_KEYSPACE} WITH replication = {_shown(together([there, own], nodes))}; "
+            f"ALTER KEYSPACE {RECORD_KEYSPACE} WITH replication = {as_cql(together([there, own], nodes))}; "
             f"then, on each of its nodes, since the new copies are empty: nodetool repair --full {RECORD_KEYSPACE}",
         )
 
@@ -146,7 +147,7 @@ class CassandraRecord:
             if cassandra_cluster.table_id(self._connection, keyspace, TABLE)
         ]
         enough = together([replication, *others], cassandra_cluster.nodes_by_datacentre(self._connection))
-        self._connection.define(f"CREATE KEYSPACE IF NOT EXISTS {RECORD_KEYSPACE} WITH replication = {_shown(enough)}")
+        self._connection.define(f"CREATE KEYSPACE IF NOT EXISTS {RECORD_KEYSPACE} WITH replication = {as_cql(enough)}")
 
     def _find(self) -> Record | None:
         """The record. If a quorum has none, a read at ALL fills any empty replicas.
@@ -203,52 +204,5 @@ class CassandraRecord:
             time.sleep(_PAUSE_SECONDS)
 
 
-def _shown(replication: dict) -> str:
-    """``replication`` in the syntax of CREATE KEYSPACE."""
-    return "{" + ", ".join(f"'{name}': '{value}'" for name, value in replication.items()) + "}"
-
-
 def _text(value: Holder | Document | None) -> str | None:
     return None if value is None else json.dumps(value, sort_keys=True)
-
-
-BY_DATACENTRE = "org.apache.cassandra.locator.NetworkTopologyStrategy"
-ANYWHERE = "SimpleStrategy"
-
-
-def covers(replication: dict, other: dict, nodes: dict) -> bool:
-    """Whether ``replication`` protects rows against loss at least as well as ``other``."""
-    if replication == other:
-        return True
-    if len(nodes) > 1 and _is_anywhere(replication):
-        return False
-    copies = _copies(replication, nodes)
-    return all(copies[datacentre] >= number for datacentre, number in _copies(other, nodes).items())
-
-
-def together(replications: list, nodes: dict) -> dict:
-    """A replication that covers all of ``replications``, which must not be empty."""
-    if all(one == replications[0] for one in replications):
-        return replications[0]
-    copies = [_copies(one, nodes) for one in replications]
-    most = {datacentre: max(one[datacentre] for one in copies) for datacentre in sorted(nodes)}
-    return {"class": BY_DATACENTRE, **{datacentre: str(number) for datacentre, number in most.items() if number}}
-
-
-def _is_anywhere(replication: dict) -> bool:
-    return str(replication.get("class")).endswith(ANYWHERE)
-
-
-def _copies(replication: dict, nodes: dict) -> dict:
-    """The number of replicas per data centre; with SimpleStrategy, the most that each could hold."""
-    anywhere = replication.get("replication_factor") if _is_anywhere(replication) else None
-    return {
-        datacentre: min(number, _number(anywhere or replication.get(datacentre, 0)))
-        for datacentre, number in nodes.items()
-    }
-
-
-def _number(factor: object) -> int:
-    """The number of full replicas. Since 4.0, ``3/1`` means that one of three is transient."""
-    whole, _slash, passing = str(factor).partition("/")
-    return int(whole) - int(passing or 0)

@@ -9,9 +9,9 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from ...refusal import Refusal
-from .cluster import CLIENTS
 from .connection import CassandraConnection, NotUnderstood
 from .row import TABLE
+from .sessions import CLIENTS
 
 RECORD_KEYSPACE = "atlasdb_timelock"
 _WRITING = ("SELECT", "MODIFY")

@@ -46,6 +46,7 @@ from .login import CassandraLogins
 from .record import CassandraRecord
 from .rights import missing_use
 from .row import TABLE, Cell, Cells
+from .sessions import sessions
 
 SETTLE_SECONDS = 45
 _PAUSE_SECONDS = 0.3
@@ -132,8 +133,7 @@ class CassandraStore(Store):
         return cassandra_cluster.filled_table(self._connection, self._keyspace)
 
     def sessions(self) -> list[Session]:
-        is_own = self._connection.tells_own()
-        return [client for client in cassandra_cluster.cql_clients(self._connection) if not is_own(client)]
+        return sessions(self._connection)
 
     def session_view(self) -> SessionView:
         return {

@@ -209,6 +209,24 @@ class Contract:
         again = opened(place.kvs).record()
         assert (again.highest(), again.holder) == (2**62, None)
 
+    def test_what_a_later_release_has_put_into_the_record_survives_every_write(self, place, opened):
+        later = {
+            "unheard_of": {"deep": [1.5, None, {"ü": True}]},
+            "fence": {"old": "a", "new": "b", "unheard_of": [1]},
+            "numbers": {"bound": "5", "unheard_of": "9"},
+        }
+        store = opened(place.kvs)
+        holder = {**HOLDER, "run_id": "later", "unheard_of": {"deep": 1}}
+        guard = Guard("later", store.take_lock(holder, "orders", None).epoch)
+        store.note(guard, later, False)
+        assert opened(place.kvs).record().holder == holder
+        guard = Guard("one", store.take_lock({**HOLDER, "run_id": "one"}, "orders", "later").epoch)
+        store.note(guard, {"unfinished": True, "numbers": {"bound": V}}, False)
+        store.invalidate(V, guard)
+        store.note(guard, {"unfinished": False}, True)
+        document = opened(place.kvs).record().document
+        assert {key: document[key] for key in later} == {**later, "numbers": {"bound": str(V), "unheard_of": "9"}}
+
     @pytest.mark.parametrize("guard", [Guard("one", 2), Guard("two", 1), Guard("one", 0)])
     def test_a_run_or_epoch_that_does_not_have_the_lock_has_no_effect(self, place, opened, guard):
         store = opened(place.kvs)

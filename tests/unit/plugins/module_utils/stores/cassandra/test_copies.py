@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.record import covers, together
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.replication import covers, together
 
 LOCATOR = "org.apache.cassandra.locator."
 ONE, TWO = {"east": 6}, {"east": 6, "west": 6}
