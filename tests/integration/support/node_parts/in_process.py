@@ -54,6 +54,7 @@ class Clock:
     def __post_init__(self):
         self._made = time.monotonic()
         self._started = None
+        self._passed = 0.0
 
     def monotonic(self) -> float:
         if time.monotonic() > self._made + PATIENCE:
@@ -62,7 +63,10 @@ class Clock:
             if not self.starts_when():
                 return self._made
             self._started = time.monotonic()
-        return self._made + min(time.monotonic() - self._started, self.stops_at)
+        # A busy machine would leap to stops_at, where a short pause that precedes the next step never ends.
+        leap = self.stops_at / 15
+        self._passed = min(time.monotonic() - self._started, self._passed + leap, self.stops_at)
+        return self._made + self._passed
 
 
 class Running:
