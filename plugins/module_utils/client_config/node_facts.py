@@ -16,7 +16,6 @@ from ..look import Change, ConfigFiles, Content, Fault, NodeInfo, NodeLook, Time
 from ..node.files.switching import SWITCHED
 from ..refusal import CODES, Refusal
 from .blocks import runtime_block_text
-from .documents import parse
 from .logins import NewLogin
 from .reading import LEADER, TIMELOCK, ClientConfig, read_config
 from .renaming import to_namespace
@@ -24,7 +23,7 @@ from .reversal import Former, to_embedded
 from .server_list import replace_servers
 from .store_settings import NAMESPACE, Problem, given_of, with_placeholders
 from .templated import templated, without_comments
-from .transform import SSL_OPTIONS, TimelockBlock, Transformed, diff, tls_problems, to_timelock
+from .transform import SSL_OPTIONS, TimelockBlock, Transformed, tls_problems, to_timelock
 
 _FROM_ENVIRONMENT = ("hosts", "port", "database", "user", "password", "service_user")
 """The options of ``kvs`` that a workload's variables may give, in the place of the operator."""
@@ -177,10 +176,7 @@ class NodeConfig:
         about = {**self._about(), "login": None}
         runtime = to_embedded(self.install, self.runtime, self.former, names=self._names, **about).runtime_text
         new = self._for_timelock(self.former.install, runtime)
-        files = (("install", self.install, new.install_text), ("runtime", self.runtime, new.runtime_text))
-        changed = [(name, before, after) for name, before, after in files if before != after]
-        words = "".join(diff(name, parse(before), parse(after)) for name, before, after in changed)
-        return Transformed(new.install_text, new.runtime_text, [name for name, *_texts in changed], words, new.summary)
+        return Transformed.between((self.install, self.runtime), (new.install_text, new.runtime_text), new.summary)
 
     def _about(self) -> dict:
         timelock = self._options["timelock"]

@@ -8,8 +8,15 @@ from __future__ import annotations
 
 from ..refusal import Refusal
 from .documents import Alias, Document, Mapping, Node, Scalar, Sequence, parse
-from .edits import flow, lines_of
+from .edits import edited, flow, lines_of
 from .plans import Plan, unsafe
+
+
+def carried_out(plan: Plan) -> str:
+    """The edited text, which is ``proved``."""
+    text = edited(plan)
+    proved(plan, text)
+    return text
 
 
 def proved(plan: Plan, text: str) -> Document:

@@ -12,12 +12,12 @@ from ..refusal import Refusal
 from ..sizes import CONFIGURATION
 from .blocks import Block, find_install, find_runtime
 from .documents import DEEPEST, Mapping, Node, Scalar, Sequence, at, is_null, parse, resolved
-from .edits import Unquoted, edited
+from .edits import Unquoted
 from .logins import NewLogin, login_in, login_of, put_login, put_password_back
 from .plans import Plan, unsafe
-from .proofs import proved
+from .proofs import carried_out
 from .reading import EMBEDDED, FILE_NAMES, LEADER, TIMELOCK, read_config
-from .transform import EMBEDDED_BLOCKS, TimelockBlock, Transformed, diff, to_timelock
+from .transform import EMBEDDED_BLOCKS, TimelockBlock, Transformed, to_timelock
 from .values import is_typed, mapping_of
 from .versions import RUNTIME_ALONE_SWITCHES, parse_version
 
@@ -71,10 +71,7 @@ def to_embedded(
     mode = read_config(install, runtime, version=version or None, **where).mode
     if mode not in (EMBEDDED, LEADER):
         raise unsafe(f"the outcome would take its timestamps from {mode}.")
-    files = (("install", install_text, install), ("runtime", runtime_text, runtime))
-    changed = [(name, parse(before), parse(after)) for name, before, after in files if before != after]
-    words = "".join(diff(name, before, after) for name, before, after in changed)
-    return Transformed(install, runtime, [name for name, _before, _after in changed], words, ["TimeLock removed."])
+    return Transformed.between((install_text, runtime_text), (install, runtime), ["TimeLock removed."])
 
 
 def _login(install_text: str, root: str | None) -> str | None:
@@ -107,13 +104,7 @@ def _former_files(install_text, runtime_text, former, about: dict) -> tuple | No
     plan = Plan(now.document)
     _remove_switch(plan, now)
     put_password_back(plan, now, before)
-    return former.install, _carried_out(plan)
-
-
-def _carried_out(plan: Plan) -> str:
-    text = edited(plan)
-    proved(plan, text)
-    return text
+    return former.install, carried_out(plan)
 
 
 def _edited_files(
@@ -137,7 +128,7 @@ def _edited_files(
     if old_login:
         put_login(install, block, runtime, runtime_block, old_login)
     _remove_switch(of_runtime, runtime_block)
-    return _carried_out(install), _carried_out(runtime) if runtime else None
+    return carried_out(install), carried_out(runtime) if runtime else None
 
 
 def _former_login(former: Former, runtime_text: str | None, where: dict) -> NewLogin | None:

@@ -13,11 +13,10 @@ from ..refusal import Refusal
 from ..timelock.servers import in_order
 from .blocks import Block, find_install, find_runtime
 from .documents import Document, parse
-from .edits import edited
 from .plans import Plan, unsafe
-from .proofs import proved
+from .proofs import carried_out
 from .reading import FILE_NAMES, TIMELOCK, ClientConfig, read_config
-from .transform import Transformed, diff
+from .transform import Transformed
 from .values import mapping_of, texts_of
 
 
@@ -44,13 +43,10 @@ def replace_servers(
     if runtime_text is not None:
         documents["runtime"] = parse(runtime_text, names[1])
     plans = _planned(documents, servers, root, runtime_root)
-    texts = {name: edited(plan) for name, plan in plans.items()}
-    after = {name: proved(plan, texts[name]) for name, plan in plans.items()}
-    _require_same_but_servers(before, read_config(texts["install"], texts.get("runtime"), **where), servers)
-    changed = [name for name, plan in plans.items() if plan.changes]
-    diffs = "".join(diff(name, documents[name], after[name]) for name in changed)
+    after = carried_out(plans["install"]), carried_out(plans["runtime"]) if "runtime" in plans else None
+    _require_same_but_servers(before, read_config(*after, **where), servers)
     summary = [f"servers {', '.join(servers)} instead of {', '.join(before.timelock.servers)}."]
-    return Transformed(texts["install"], texts.get("runtime"), changed, diffs, summary)
+    return Transformed.between((install_text, runtime_text), after, summary)
 
 
 def _planned(

@@ -64,6 +64,13 @@ class Transformed:
     diff_redacted: str
     summary: list
 
+    @classmethod
+    def between(cls, before: tuple[str, str | None], after: tuple[str, str | None], summary: list) -> Transformed:
+        """From the texts of the install and the runtime configuration."""
+        changed = {name: pair for name, pair in zip(("install", "runtime"), zip(before, after)) if pair[0] != pair[1]}
+        words = "".join(diff(name, *map(parse, pair)) for name, pair in changed.items())
+        return cls(*after, list(changed), words, summary)
+
 
 def to_timelock(
     install_text: str,
