@@ -12,7 +12,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import replace
-from typing import NamedTuple
 
 from ..bound import ACTIVE
 from ..refusal import Refusal
@@ -103,17 +102,11 @@ def accounted_for(service: Service) -> list[str]:
     return [name for name, side in sides.items() if side == HELD or (side == goal and not has_lost)]
 
 
-class Presence(NamedTuple):
-    """The ``service`` as its plan is checked, which is without its absent nodes, and the ``course`` of the run."""
+def without_absent(service: Service, course_of: Callable[[Service], Course]) -> tuple[Service, Course]:
+    """The service as its plan is checked, and the run's course.
 
-    service: Service
-    course: Course
-
-
-def without_absent(service: Service, course_of: Callable[[Service], Course]) -> Presence:
-    """Leave out the nodes that no run can work on, if an unfinished run can start another one without them.
-
-    That is at its goal, or else where the service was. Otherwise they stay in, and the plan refuses them.
+    The nodes that no run can work on are left out, if an unfinished run can start another one without them. That is at
+    its goal, or else where the service was. Otherwise they stay in, and the plan refuses them.
     """
     absent = {node.name: why for node in service.nodes if (why := why_absent(node))}
     goes_on = service.record.unfinished and service.state and not check_no_other_procedure(service)
@@ -124,11 +117,11 @@ def without_absent(service: Service, course_of: Callable[[Service], Course]) -> 
         course, sides = course_of(rest), sides_now(service)
         goes_forward = course.todo in MOVES and not service.request.puts_back
         if goes_forward and _can_go_on(service, rest, {**absent, **course.left_out}):
-            return Presence(rest, replace(course, left_out={**absent, **course.left_out}))
+            return rest, replace(course, left_out={**absent, **course.left_out})
         held = tuple(node.name for node in rest.nodes if node.mode == HELD)
         if course.todo in MOVES and held and _can_go_back(rest, sides):
-            return Presence(rest, replace(course, stop=held, watched=(), turns=(), left_out=absent, only_back=True))
-    return Presence(service, course_of(service))
+            return rest, replace(course, stop=held, watched=(), turns=(), left_out=absent, only_back=True)
+    return service, course_of(service)
 
 
 def _can_go_on(service: Service, rest: Service, left_out: Mapping[str, Refusal]) -> bool:

@@ -24,6 +24,7 @@ from ...module_utils.report.outage import Part
 from ...module_utils.report.unchecked import UNPROVABLE
 from . import words
 from .charts import SERIES, charts
+from .words import Reported
 
 _REVERSE = "reverse.yml"
 _VERBS = {
@@ -44,9 +45,10 @@ def page(report: dict) -> str:
     )
     environment.filters.update(moment=_moment, clock=_clock, grouped=words.grouped, seconds=_seconds)
     way_back = report["playbook"] == _REVERSE
+    told = {name: Reported(ServicePlan.of(one), one["status"], one["end"]) for name, one in report["services"].items()}
     services = [
-        _service(name, service, f"service-{number}", way_back or service["todo"] == REVERSE)
-        for number, (name, service) in enumerate(report["services"].items(), 1)
+        _service(name, service, f"service-{number}", way_back or service.plan.todo == REVERSE)
+        for number, (name, service) in enumerate(told.items(), 1)
     ]
     outcomes = [service["end"]["outcome"] for service in services]
     taken = [step for service in services for step in service["end"]["steps"]]
@@ -78,9 +80,9 @@ def _headline(outcomes: list, playbook: str) -> str:
     return f"{done} of {len(outcomes)} {noun} {what}"
 
 
-def _service(name: str, service: dict, anchor: str, way_back: bool) -> dict:
-    end = service["end"]
-    way = steps.procedure_taken(service["todo"], [step["step"] for step in end["steps"]])
+def _service(name: str, service: Reported, anchor: str, way_back: bool) -> dict:
+    end = service.end
+    way = steps.procedure_taken(service.plan.todo, [step["step"] for step in end["steps"]])
     return {
         "name": name,
         "titles": {step: steps.title(step, way) for step in steps.SHORT},
@@ -88,7 +90,7 @@ def _service(name: str, service: dict, anchor: str, way_back: bool) -> dict:
         "end": end,
         "tone": _TONES.get(end["outcome"], "still"),
         "words": words.in_short(service),
-        "refusals": service["refusals"],
+        "refusals": service.plan.refusals,
         "accepted": words.accepted(service),
         "noted": words.noted(service),
         "facts": words.facts(service, way_back),
@@ -100,15 +102,15 @@ def _service(name: str, service: dict, anchor: str, way_back: bool) -> dict:
             {key: Markup(value) if key != "width" and value else value for key, value in chart.items()}
             for chart in charts(end, steps.SHORT)
         ],
-        "diffs": [(nodes, [_line(line) for line in text.splitlines()]) for nodes, text in alike(service["diffs"])],
+        "diffs": [(nodes, [_line(line) for line in text.splitlines()]) for nodes, text in alike(service.plan.diffs)],
     }
 
 
-def _outage(service: dict) -> str:
-    end = service["end"]
+def _outage(service: Reported) -> str:
+    end = service.end
     if end["down_since"]:
         return f"down since {_clock(end['down_since'])}"
-    if end["outage_seconds"] is None and Part(ServicePlan.of(service), end["effects"]).finds_nodes_down:
+    if end["outage_seconds"] is None and Part(service.plan, end["effects"]).finds_nodes_down:
         return "began before this run"
     expected = end["outage_seconds"] and end["expected_seconds"]
     return _seconds(end["outage_seconds"]) + (f" (expected {_seconds(expected)})" if expected else "")

@@ -6,14 +6,18 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
+from ...module_utils.identity import Identity
 from ...module_utils.planning.course import GO_BACK, NEW_LIST, REHEARSE, RENAME, REVERSE, START
 from ...module_utils.planning.facts import ACCEPTED
 from ...module_utils.planning.outputs import verdict
+from ...module_utils.planning.service_plan import ServicePlan
 from ...module_utils.procedures.table import PUT_BACK, steps_of
 from ...module_utils.report.history import BOUND, FRESH
 from ...module_utils.run import journal
 from ...module_utils.stores.clients.sessions import HOSTS, NODES, STORE
-from ...module_utils.stores.record import Effect, record_in
+from ...module_utils.stores.record import Effect
 
 _SESSIONS = {
     STORE: "the database's own list of its sessions",
@@ -41,16 +45,24 @@ _CONFIGURED_BEFORE = {"hold": "the node's own configuration", "configured": "hel
 _STORE_NAMES = ("database", "keyspace", "cluster_name", "system_identifier")
 
 
+class Reported(NamedTuple):
+    """A service of a report: its ``plan``, with timestamps as text, its ``status`` then, and its ``end``."""
+
+    plan: ServicePlan
+    status: dict
+    end: dict
+
+
 def grouped(number: str | None) -> str:
     """A timestamp with its digits in groups."""
     return "–" if number is None else f"{int(number):,}"
 
 
-def key_numbers(service: dict, way_back: bool) -> list:
+def key_numbers(service: Reported, way_back: bool) -> list:
     """The two numbers that the run is about, each with its name."""
-    end = service["end"]
+    end = service.end
     if way_back:
-        said = None if service["highest_proved"] else service["highest_issued"]
+        said = None if service.plan.highest_proved else service.plan.highest_issued
         # The operator's input may not be a number, in which case it was refused.
         given_out = end["fresh_before_start"] or (said if said and said.isdecimal() else None)
         return [("Bound made live", grouped(end["restored_to"])), ("Last from TimeLock", grouped(given_out))]
@@ -67,9 +79,9 @@ def _forwarded(proof: dict) -> bool:
     return proof["kind"] == "timelock" and proof["step"] == "fast_forward"
 
 
-def in_short(service: dict) -> str:
+def in_short(service: Reported) -> str:
     """A few sentences, each of which the journal of the run bears out."""
-    end = service["end"]
+    end = service.end
     if end["already"]:
         where = "back on its embedded timestamps" if end["outcome"] == verdict.REVERSED else "on TimeLock"
         return f"It was {where} before this run, which changed nothing."
@@ -80,12 +92,12 @@ def in_short(service: dict) -> str:
     return " ".join([*_of_offline(service), *_of_numbers(service), *_of_the_end(service)])
 
 
-def _of_offline(service: dict) -> list:
-    end, nodes = service["end"], service["nodes_to_stop"]
+def _of_offline(service: Reported) -> list:
+    end, nodes = service.end, service.plan.nodes_to_stop
     in_turns = any(step["step"] == "node_by_node" for step in end["steps"])
     if in_turns or not nodes or not all(set(nodes) <= _proved(end, kind) for kind in ("hold", "process")):
         return []
-    if len(nodes) < len(service["nodes"]):
+    if len(nodes) < len(service.plan.nodes):
         which = f"{', '.join(nodes)}, not yet on TimeLock, {'were' if len(nodes) > 1 else 'was'}"
     else:
         which = f"All {len(nodes)} nodes were" if len(nodes) > 1 else "Its only node was"
@@ -98,14 +110,14 @@ def _proved(end: dict, kind: str) -> set:
     return {proof["node"] for proof in end["proofs"] if proof["kind"] == kind and proof.get("seen_before", True)}
 
 
-def _of_numbers(service: dict) -> list:
-    end, said = service["end"], []
-    if service["todo"] in (NEW_LIST, START, GO_BACK):
+def _of_numbers(service: Reported) -> list:
+    end, said = service.end, []
+    if service.plan.todo in (NEW_LIST, START, GO_BACK):
         return []
-    if service["todo"] == REVERSE:
+    if service.plan.todo == REVERSE:
         return [f"The bound was made live at {grouped(end['restored_to'])}."] if end["restored_to"] else []
-    if end["ts"] and service["todo"] == RENAME:
-        said.append(f"The last timestamp of the namespace {service['renamed_from']}, TS, was {grouped(end['ts'])}.")
+    if end["ts"] and service.plan.todo == RENAME:
+        said.append(f"The last timestamp of the namespace {service.plan.renamed_from}, TS, was {grouped(end['ts'])}.")
     elif end["ts"]:
         said.append(f"The bound, TS, was {grouped(end['ts'])}: no timestamp above it had ever been issued.")
     given = _first_after(end)
@@ -121,11 +133,11 @@ def _of_numbers(service: dict) -> list:
     return said
 
 
-def _of_the_end(service: dict) -> list:
-    end = service["end"]
+def _of_the_end(service: Reported) -> list:
+    end = service.end
     where = {
         verdict.MIGRATED: "on TimeLock",
-        verdict.RENAMED: f"on TimeLock with the namespace {service['namespace']}",
+        verdict.RENAMED: f"on TimeLock with the namespace {service.plan.namespace}",
         verdict.REVERSED: "on their embedded timestamps",
         verdict.LISTED: "on TimeLock with the inventory's list of servers",
         verdict.REHEARSED: "as before",
@@ -140,7 +152,7 @@ def _of_the_end(service: dict) -> list:
     if (end["failure"] or {}).get("step") in verdict.AFTER_THE_STEPS:
         return ["All its steps were done, but the last reading does not show the service as they left it."]
     if end["outcome"] not in where:
-        return [f"The service is not {verdict.TO_BE.get(service['todo'], 'migrated')}."]
+        return [f"The service is not {verdict.TO_BE.get(service.plan.todo, 'migrated')}."]
     started = sorted(_proved(end, "serving") - _found_serving(end))
     served = sorted(_found_serving(end))
     said = [f"Only then did {', '.join(started)} start, and serve {where[end['outcome']]}."] if started else []
@@ -156,47 +168,48 @@ def _was_started(proof: dict) -> bool:
     return proof.get("started", True)
 
 
-def caption(service: dict) -> str:
+def caption(service: Reported) -> str:
     """The caption of the timestamp chart, about the old and new source; empty if the run did not get that far."""
-    end = service["end"]
-    if service["todo"] == REVERSE:
+    end = service.end
+    if service.plan.todo == REVERSE:
         above = "All that TimeLock gave out is below the bound that was made live; all that is taken now is above."
         return above if end["restored_to"] else ""
-    if not end["ts"] or service["todo"] in (REHEARSE, NEW_LIST, START, GO_BACK):
+    if not end["ts"] or service.plan.todo in (REHEARSE, NEW_LIST, START, GO_BACK):
         return ""
-    old, new = ("old namespace", "the new one") if service["todo"] == RENAME else ("old timestamp service", "TimeLock")
+    is_rename = service.plan.todo == RENAME
+    old, new = ("old namespace", "the new one") if is_rename else ("old timestamp service", "TimeLock")
     return f"All that the {old} can have issued is at or below TS; all that {new} gives the service is above."
 
 
-def accepted(service: dict) -> list:
+def accepted(service: Reported) -> list:
     """What was accepted without a proof, and why."""
-    reason = service["end"]["accepted_unproven"]
-    at_the_plan = [note for note in service["notes"] if note.startswith(ACCEPTED)]
-    where = _ACCEPTED_AT.get(service["todo"], "invalidation")
+    reason = service.end["accepted_unproven"]
+    at_the_plan = [note for note in service.plan.notes if note.startswith(ACCEPTED)]
+    where = _ACCEPTED_AT.get(service.plan.todo, "invalidation")
     return [*at_the_plan, *([f"At the {where}: {reason}"] if reason else [])]
 
 
 _ACCEPTED_AT = {REVERSE: "restoring of the bound", RENAME: "start on the new namespace"}
 
 
-def noted(service: dict) -> list:
+def noted(service: Reported) -> list:
     """The plan's other notes on the service."""
-    return [note for note in service["notes"] if not note.startswith(ACCEPTED)]
+    return [note for note in service.plan.notes if not note.startswith(ACCEPTED)]
 
 
-def facts(service: dict, way_back: bool) -> list:
+def facts(service: Reported, way_back: bool) -> list:
     """Triples of a name, a value and how it is shown: ``num``, ``wide`` or nothing."""
-    kept = service["end"]["ts"] if way_back else None
+    kept = service.end["ts"] if way_back else None
     found = [
         *((name, number, "num") for name, number in key_numbers(service, way_back)),
         ("TS, kept until now", grouped(kept) if kept else "", ""),
         ("Corroborated by", _witnesses(service), ""),
-        ("Namespace", service["namespace"] or "–", ""),
-        ("Nodes", ", ".join(service["nodes"]), ""),
-        ("AtlasDB client", service["version"] or "not known", ""),
-        ("Store", _store(service["identity"] or {}), ""),
-        ("Standbys", "; ".join(map(_standby, service["end"].get("standbys") or [])), ""),
-        ("Before the run", f"{service['status']['state']}; {_modes(service['modes'])}", ""),
+        ("Namespace", service.plan.namespace or "–", ""),
+        ("Nodes", ", ".join(service.plan.nodes), ""),
+        ("AtlasDB client", service.plan.version or "not known", ""),
+        ("Store", _store(service.plan.identity), ""),
+        ("Standbys", "; ".join(map(_standby, service.end.get("standbys") or [])), ""),
+        ("Before the run", f"{service.status['state']}; {_modes(service.plan.modes)}", ""),
     ]
     return [fact for fact in found if fact[1] != ""]
 
@@ -208,14 +221,14 @@ def _standby(standby: dict) -> str:
     return f"{standby['name']} ({'' if standby['synchronous'] else 'a'}synchronous) {_HAD[standby['has_it']]}"
 
 
-def _witnesses(service: dict) -> str:
-    found = [f"{one['source']} {grouped(one['number'])}" for one in service["end"]["witnesses"]]
-    earlier = (record_in(service).get("numbers") or {}).get("bound")
+def _witnesses(service: Reported) -> str:
+    found = [f"{one['source']} {grouped(one['number'])}" for one in service.end["witnesses"]]
+    earlier = ((service.plan.record or {}).get("numbers") or {}).get("bound")
     found += [f"an earlier run's record {grouped(str(earlier))}"] if earlier else []
     return ", ".join(found) or "nothing besides"
 
 
-def _store(identity: dict) -> str:
+def _store(identity: Identity) -> str:
     names = [str(identity[key]) for key in _STORE_NAMES if key in identity]
     return f"{identity['type']} {', '.join(names)}" if identity else "not read"
 
@@ -225,9 +238,9 @@ def _modes(modes: dict) -> str:
     return ", ".join(f"{counted.count(mode)} {mode or 'unreadable'}" for mode in dict.fromkeys(counted))
 
 
-def proofs(service: dict) -> list:
+def proofs(service: Reported) -> list:
     """Every proof of the service: ``claim``, ``how`` it was obtained, and what was seen ``before`` and ``after``."""
-    found = [{**_proof(service, proof), **_where(proof)} for proof in service["end"]["proofs"]]
+    found = [{**_proof(service, proof), **_where(proof)} for proof in service.end["proofs"]]
     return [*found, *_moving(service)]
 
 
@@ -235,13 +248,13 @@ def _where(proof: dict) -> dict:
     return {"node": proof["node"], "time": proof["time"]}
 
 
-def _moving(service: dict) -> list:
+def _moving(service: Reported) -> list:
     """The proof that the first node uses the right timestamp source: its number moved in the step that started it."""
-    end = service["end"]
+    end = service.end
     started = [proof for proof in end["proofs"] if proof["kind"] == "serving" and proof["step"] != PUT_BACK]
     if not started or (end["failure"] or {}).get("step") == started[0]["step"]:
         return []
-    what = BOUND if service["todo"] == REVERSE else FRESH
+    what = BOUND if service.plan.todo == REVERSE else FRESH
     first, time = started[0]["step"], started[0]["time"]
     numbers = [one for one in end["numbers"] if one["what"] == what]
     before = [one["number"] for one in numbers if one["time"] <= time and one["step"] in _STEPS_BEFORE.get(first, ())]
@@ -265,15 +278,15 @@ _STEPS_BEFORE = {
 """For each step that starts the first node, the steps that last read the number before it."""
 
 
-def _proof(service: dict, proof: dict) -> dict:
+def _proof(service: Reported, proof: dict) -> dict:
     kind = proof["kind"]
-    claim, how = _how(service["todo"], proof)
+    claim, how = _how(service.plan.todo, proof)
     before, after = {
         "sessions": lambda: (_seen(service), "no session but our own, and those named as no client"),
-        "timelock": lambda: _timelock(service["end"], proof),
+        "timelock": lambda: _timelock(service.end, proof),
         "serving": lambda: (_before_start(service, proof), _serving(proof)),
     }.get(kind, lambda: (_present(proof), proof.get("detail", "–")))()
-    view = service["view"] or {"kind": STORE}
+    view = service.plan.view or {"kind": STORE}
     return {"claim": claim, "how": how or _SESSIONS[view["kind"]], "before": before, "after": after}
 
 
@@ -287,8 +300,8 @@ def _how(todo: str, proof: dict) -> tuple:
     return (_HOW_BACK if back and todo != RENAME and kind in _HOW_BACK else _HOW).get(kind, (kind, "–"))
 
 
-def _seen(service: dict) -> str:
-    seen = service["sessions_seen"]
+def _seen(service: Reported) -> str:
+    seen = service.plan.sessions_seen
     return f"sessions of {', '.join(seen)}" if seen else "no session of a node was seen"
 
 
@@ -307,10 +320,10 @@ def _present(proof: dict) -> str:
     return "; ".join(parts) or ("seen" if proof.get("seen_before") else "not seen: it counts for nothing")
 
 
-def _before_start(service: dict, proof: dict) -> str:
+def _before_start(service: Reported, proof: dict) -> str:
     if not _was_started(proof):
         return "it served already"
-    return "held, with no process" if proof["node"] in service["nodes_to_stop"] else "configured, with no process"
+    return "held, with no process" if proof["node"] in service.plan.nodes_to_stop else "configured, with no process"
 
 
 def _serving(proof: dict) -> str:

@@ -6,15 +6,19 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
 
 SOURCE = """\
-from typing import TypedDict
+from typing import NamedTuple, TypedDict
 
 class Record(TypedDict, total=False):
     epoch: int
+
+class ServicePlan(NamedTuple):
+    todo: str = ""
 
 def read(record: Record, other: dict[str, int]) -> None:
     record["by_index"]
@@ -26,8 +30,16 @@ def read(record: Record, other: dict[str, int]) -> None:
 def without_types():
     record: Record = {}
     record.get("in_an_untyped_function")
+
+def plan(first: ServicePlan, last: ServicePlan | None) -> None:
+    first.read
+    first._replace(replaced=1)
+    ServicePlan(given=1)
+    last and last.read_if_there
 """
 MISSPELT = ["by_index", "by_get", "with_default", "written", "in_an_untyped_function"]
+MISSPELT += ["read", "replaced", "given", "read_if_there"]
+NAMES_A_KEY = re.compile(r'(?:has no key|has no attribute|Unexpected keyword argument) "(\w+)"')
 
 
 @pytest.fixture(scope="module")
@@ -45,12 +57,12 @@ def found(tmp_path_factory):
 
 
 def keys(errors):
-    return [line.split('has no key "')[1].split('"')[0] for line in errors if "has no key" in line]
+    return [key for line in errors for key in NAMES_A_KEY.findall(line)]
 
 
 def test_a_new_file_has_each_misspelt_key_and_each_missing_type_reported(found):
     assert keys(found["new"]) == MISSPELT
-    assert [line.split()[-1] for line in found["new"] if "has no key" not in line] == ["[no-untyped-def]"]
+    assert [line.split()[-1] for line in found["new"] if not keys([line])] == ["[no-untyped-def]"]
 
 
 def test_an_old_file_has_each_misspelt_key_reported_and_nothing_else(found):

@@ -21,6 +21,8 @@ RELEASED = "3d1c49399c7cea871742e4240b575c58585ed703"
 TESTS = ("tests/integration/", "tests/unit/")
 ERROR = re.compile(r"(?P<file>[^:]+)[:\d]*: error: .*?(?:  \[(?P<code>[a-z-]+)\])?$")
 OF_KEYS = ("typeddict-item", "typeddict-unknown-key")
+OF_A_PLAN = re.compile(r'"ServicePlan"( of "[^"]*")? has no attribute|Unexpected keyword argument .* "ServicePlan"')
+"""A service's plan is a named tuple, whose keys are attributes."""
 
 
 def types(log: Log) -> None:
@@ -38,7 +40,7 @@ def types(log: Log) -> None:
 
 
 def findings(new: Sequence[Path], old: Sequence[Path], cache: Path = BUILD / "mypy") -> list[str]:
-    """mypy's errors. Of the `old` files, which have no types or wrong ones, only those about a TypedDict's keys."""
+    """mypy's errors. Of the `old` files, which have no types or wrong ones, only those about a record's keys."""
     paths = os.pathsep.join(map(str, (IMPORTED, ROOT / "tests", ROOT / "tests/tools")))
     options = ["--config-file", str(ROOT / "tests/mypy.ini"), "--cache-dir", str(cache), "--no-error-summary"]
     done = subprocess.run(
@@ -50,4 +52,8 @@ def findings(new: Sequence[Path], old: Sequence[Path], cache: Path = BUILD / "my
         raise Failed(f"mypy has not read all files: {done.stdout}{done.stderr}")
     lenient = set(old)
     errors = [found for found in map(ERROR.match, done.stdout.splitlines()) if found]
-    return [found[0] for found in errors if ROOT / found["file"] not in lenient or found["code"] in OF_KEYS]
+    return [
+        found[0]
+        for found in errors
+        if ROOT / found["file"] not in lenient or found["code"] in OF_KEYS or OF_A_PLAN.search(found[0])
+    ]

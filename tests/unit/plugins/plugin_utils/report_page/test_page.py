@@ -9,6 +9,7 @@ import re
 from html.parser import HTMLParser
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.handover_report import report_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import append
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.report_page import charts, words
@@ -329,16 +330,20 @@ def test_it_says_where_it_was_accepted(tmp_path, todo, where):
     assert f"Accepted unproven At the {where}: ticket 7" in text
 
 
+def reported(service):
+    return words.Reported(ServicePlan.of(service), {}, service["end"])
+
+
 @pytest.mark.parametrize("number", ["", "9,000,000", "many"])
 def test_what_an_operator_typed_for_a_number_and_is_none_keeps_no_page_from_being_written(number):
     service = {**runs.plan()["services"]["orders"], "highest_issued": number, "end": runs.end(fresh_before_start=None)}
-    assert words.key_numbers(service, way_back=True)[1] == ("Last from TimeLock", "–")
+    assert words.key_numbers(reported(service), way_back=True)[1] == ("Last from TimeLock", "–")
 
 
 @pytest.mark.parametrize(("proved", "last"), [(False, "2,000,001"), (True, "–")])
 def test_where_no_node_was_on_timelock_nothing_is_said_to_be_its_last_timestamp(proved, last):
     said = {"highest_issued": "2000001", "highest_proved": proved, "end": runs.end(fresh_before_start=None)}
-    assert words.key_numbers({**runs.plan()["services"]["orders"], **said}, way_back=True)[1][1] == last
+    assert words.key_numbers(reported({**runs.plan()["services"]["orders"], **said}), way_back=True)[1][1] == last
 
 
 def test_what_the_plan_notes_besides_is_not_said_to_be_accepted(tmp_path):

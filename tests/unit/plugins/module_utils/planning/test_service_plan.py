@@ -1,0 +1,50 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A service's plan has one definition, which all that is returned, kept and documented follows."""
+
+import re
+from pathlib import Path
+
+import pytest
+import yaml
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import service_plan
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.document import SERVICE
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
+from ansible_collections.atlasdb.timelock.plugins.modules.fleet_plan import RETURN
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
+
+FIELDS = set(ServicePlan._fields)
+
+
+def planned(nodes, stores, **settings):
+    return plan_fleet(nodes, stores, fleets.TIMELOCK, fleets.settings(**settings))["services"]["orders"]
+
+
+@pytest.mark.parametrize(
+    ("direction", "own"), [("migrate", set()), ("reverse", {"start_first"}), ("rename", {"renames_back"})]
+)
+def test_a_plan_returns_every_field_but_those_of_other_procedures(direction, own):
+    plan = planned(fleets.nodes("leader"), {"orders": fleets.store()}, direction=direction, rename_to="shop")
+    assert set(plan) == FIELDS - {"start_first", "renames_back"} | own
+    assert ServicePlan.of(plan).result() == plan
+
+
+def test_what_was_not_read_is_returned_as_null():
+    plan = planned([fleets.node(1, look=None)], {})
+    assert [plan[key] for key in ("version", "identity", "view", "record", "store")] == [None] * 5
+
+
+def test_a_plan_of_another_release_is_read_with_what_it_has():
+    assert ServicePlan.of({"service": "orders", "of_a_later_release": 1}) == ServicePlan(service="orders")
+
+
+def test_the_module_and_the_document_name_only_fields_of_the_plan():
+    assert {*yaml.safe_load(RETURN)["services"]["contains"], *SERVICE} <= FIELDS
+
+
+def test_each_field_names_the_release_that_brought_it():
+    source = Path(service_plan.__file__).read_text(encoding="utf-8")
+    assert set(re.findall(r'^    (\w+): .* = .*\n    """\d+\.\d+\.\d+: ', source, re.MULTILINE)) == FIELDS
