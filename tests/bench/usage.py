@@ -46,7 +46,7 @@ class Usage(NamedTuple):
         return min(self.samples, key=lambda one: abs(one.at - at))
 
 
-def watch(run: subprocess.Popen) -> Usage:
+def watch(run: subprocess.Popen[bytes]) -> Usage:
     """Waits for the run's end."""
     memory, samples = 0, []
     while run.poll() is None:

@@ -185,7 +185,7 @@ def _look_at_store(named: dict, params: dict, ahead: dict, fleet: Fleet) -> Stor
             # Nobody sees the connections of a pod, so its configuration says which port it uses.
             used = {kvs["thrift_port"] for node in nodes if node.workload and kvs.get("thrift_port")}
             of_ports = store.other_ports(used | {split(end)[1] for node in nodes for end in node.process.connected})
-            view.update(sessions_of(store, named["ignore_sessions"], params["host_looks"]))
+            view.update(cast(StoreLook, sessions_of(store, named["ignore_sessions"], params["host_looks"])))
             view.update(cast(StoreLook, describe_store(store)))
             view["replication"] += map(asdict, of_ports + store.hindrances())
             view["punches"] = read_punches(store, nodes, params["history_hours"], ahead)

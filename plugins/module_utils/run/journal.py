@@ -18,7 +18,7 @@ import time
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from datetime import datetime, timezone
-from typing import Final
+from typing import Final, cast
 
 from .. import sizes
 from ..stores.record import Effect
@@ -122,7 +122,9 @@ def with_plan(line: Line, plan: dict, settings: dict) -> Line:
 
 
 def _line(who: Who) -> Line:
-    return {**who, "by": f"{user_name()}@{socket.gethostname()}"}
+    line = cast(Line, who.copy())
+    line["by"] = f"{user_name()}@{socket.gethostname()}"
+    return line
 
 
 def _iso(seconds: float) -> str:
