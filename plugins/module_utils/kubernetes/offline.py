@@ -62,6 +62,8 @@ def hold(workload: Workload, run: Run, planned: Mapping[str, str]) -> None:
             progress.expiring = None
         workload.write(workload.install, _text(workload, run, held))
         progress.has_text = True
+    if progress.to_watch:
+        progress.watched_until, progress.to_watch = time.monotonic() + progress.to_watch, 0.0
 
 
 def _notice_undoing(workload: Workload, held: Hold) -> None:
@@ -80,7 +82,7 @@ def _notice_undoing(workload: Workload, held: Hold) -> None:
         progress.undoings.append(undoing)
         workload.warnings.append(f"{undoing} while it was held.")
         usual, lasted = workload.settings.watch_seconds, time.time() - seconds_of(held.since)
-        progress.watched_until = time.monotonic() + min(usual + lasted, usual * _LONGEST_WATCH)
+        progress.to_watch = min(usual + lasted, usual * _LONGEST_WATCH)
 
 
 def _new_hold(workload: Workload, run: Run, planned: Mapping[str, str]) -> Hold:
@@ -129,7 +131,7 @@ def stop(workload: Workload, run: Run, planned: Mapping[str, str], insists: bool
     while True:
         hold(workload, run, planned)
         is_lost = len(progress.undoings) > 1 and not insists
-        is_watched = insists or time.monotonic() >= progress.watched_until
+        is_watched = insists or workload.read_at >= progress.watched_until
         # Pods that have begun to end are waited for in any case: none could be put back beside them.
         if _end_pods(workload, run, patience) and (is_lost or (is_watched and not workload.is_stale)):
             break
@@ -148,17 +150,18 @@ def stop(workload: Workload, run: Run, planned: Mapping[str, str], insists: bool
 def _watch(workload: Workload, run: Run, planned: Mapping[str, str]) -> None:
     """A pod that runs has read its file. So whoever answers the hold at once is found at no cost to the service."""
     progress, is_new = workload.stop, workload.notes.hold is None
+    if not progress.watched_until:
+        progress.to_watch = progress.to_watch or workload.settings.watch_seconds
     while True:
         hold(workload, run, planned)
-        progress.watched_until = progress.watched_until or time.monotonic() + workload.settings.watch_seconds
         if is_new and not workload.has_known_file:
             workload.note(replace(workload.notes, hold=None, staged=None))
             workload.forget_pods_in_sight()
             raise Refusal("config-changed", f"{progress.undoings[-1]} with another configuration.", _PAUSE_IT)
         _refuse_a_second_undoing(workload)
-        if (left := progress.watched_until - time.monotonic()) <= 0:
+        if workload.read_at >= progress.watched_until:
             return
-        time.sleep(min(left, _WATCH_POLL_SECONDS))
+        time.sleep(min(max(0.0, progress.watched_until - time.monotonic()), _WATCH_POLL_SECONDS))
         workload.read()
 
 

@@ -66,7 +66,9 @@ class Stop:
     """Which parts of the hold were put in place, so that their absence is somebody else's doing."""
     undoings: list[str] = field(default_factory=list)
     """A sentence for each time that somebody has undone the hold."""
+    to_watch: float = 0.0
     watched_until: float = 0.0
+    """A watch begins when the hold is written, and ends with a reading that begins after its time."""
     began: float | None = None
     """When the watch was over, and the run began to end pods."""
     deadline: float = 0.0

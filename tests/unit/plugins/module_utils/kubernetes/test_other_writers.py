@@ -83,9 +83,11 @@ def test_a_lone_pod_has_its_strategy_in_the_end_wherever_a_run_was_killed(monkey
     assert [pod["read"] for pod in cluster.pods] == [NEW] and cluster.workload["spec"]["strategy"] == ROLLING
 
 
+@pytest.mark.parametrize("each_write_takes", [0, 40])
 @pytest.mark.parametrize("late", [0, 1, 3])
-def test_who_answers_each_hold_is_named_before_any_pod_has_stopped(monkeypatch, late):
+def test_who_answers_each_hold_is_named_before_any_pod_has_stopped(monkeypatch, late, each_write_takes):
     cluster = Cluster().stand_in(monkeypatch)
+    cluster.before_write = lambda: cluster.sleep(each_write_takes)
     answer(cluster, "writes the file back", late)
     before = run_of(1).info()["process"]["pids"]
     refusal, put_back = rehearse(run_of(1))
