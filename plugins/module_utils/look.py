@@ -10,9 +10,12 @@ total may lack fields: a workload has not all that a host has, and a node keeps 
 
 from __future__ import annotations
 
-from typing import Any, TypedDict
+from typing import TYPE_CHECKING, Any, TypedDict
 
 from .refusal import Refusal
+
+if TYPE_CHECKING:  # a node compiles what it imports at each call
+    from .proofs import Stamp
 
 
 class Remedy(TypedDict):
@@ -447,7 +450,7 @@ class NodeLook(Fault, total=False):
     reach: Reach | None  # For the settings that it would start with. [0.3.0]
     login_tried: LoginTried | None  # None unless it is to get a new login on PostgreSQL. [0.3.0]
     has_stop_hook: bool  # Whether a hook runs before its stop. [0.3.0]
-    taken: dict[str, Any]  # The controller's stamp from before the look. [0.3.0]
+    taken: Stamp  # The controller's stamp from before the look. [0.3.0]
     hook_warnings: list[str]  # The tasks in its hooks that may fail. [0.4.0]
     changed: bool  # Ansible's: a look changes nothing.
     failed: bool  # Ansible's: the task has failed.

@@ -88,7 +88,7 @@ def later_stamp(stamp: Stamp, seconds: float) -> Stamp:
     return {**stamp, "wall": stamp["wall"] + seconds, "boot": stamp["boot"] + seconds}
 
 
-def since(stamp: dict) -> float | None:
+def since(stamp: Stamp) -> float | None:
     """Seconds since ``stamp`` on the boot clock; None if the machine has rebooted since."""
     seconds = _boot_clock() - stamp["boot"]
     return None if stamp["boot_id"] != boot_id() or seconds < 0 else seconds

@@ -65,7 +65,7 @@ class NodeState(NamedTuple):
             hold_undone=marked and not intact,
             on_timelock=node.own_mode == TIMELOCK and (marked or not node.process.older_than_file),
             up_for=node.up_for,
-            read_at=(node.facts.get("taken") or {}).get("wall"),
+            read_at=taken["wall"] if (taken := node.facts.get("taken")) else None,
             cause=cause["line"] if cause else None,
             evidence=cause["evidence"] if cause else None,
             start_timeout=node.probe.get("start_timeout"),

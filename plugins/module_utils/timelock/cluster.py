@@ -11,7 +11,7 @@ from collections.abc import Callable, Mapping
 from typing import Any, TypedDict
 
 from ..bound import out_of_range
-from ..proofs import since, stamp_now
+from ..proofs import Stamp, since, stamp_now
 from ..refusal import Refusal
 from .client import ServerState, TimeLock
 from .namespace import require_namespace
@@ -28,7 +28,7 @@ class ClusterProbe(TypedDict, total=False):
     fresh_timestamp: Any  # If so, the namespace's next timestamp; else None.
     requests: int  # How many requests were sent for it.
     moved: bool | None  # After ``await_moved``: whether another client has taken a timestamp.
-    quiet_from: dict[str, Any]  # The stamp from which the namespace counts as idle.
+    quiet_from: Stamp  # The stamp from which the namespace counts as idle.
 
 
 def open_timelock(params: Mapping[str, Any]) -> TimeLock:
