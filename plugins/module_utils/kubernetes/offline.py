@@ -199,7 +199,7 @@ def _has_lone_pod_ended(workload: Workload, patience: float) -> bool:
     if progress.expiring is None:
         if workload.is_stale:
             return False
-        progress.expiring = {pod.uid for pod in workload.live_pods if pod.started_at(workload.container["name"])}
+        progress.expiring = {pod.uid for pod in workload.live_pods if pod.spec.get("nodeName")}
         progress.deadline = time.monotonic() + patience
     pods = [pod for pod in workload.live_pods if pod.uid in progress.expiring]
     workload.expire([pod for pod in pods if not pod.is_deleted])

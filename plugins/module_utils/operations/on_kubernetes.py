@@ -156,7 +156,7 @@ def _offline(workload: Workload, run: Run, parameters: Parameters, result: Resul
         offline.try_hold(workload, run)
     proofs = offline.prove(workload)
     if parameters["kvs_ports"]:
-        detail = "a pod that has ended has no connection"
+        detail = proofs[-1]["detail"] if workload.unproved else "a pod that has ended has no connection"
         proofs.append({"kind": "kvs_sockets", "seen_before": proofs[-1]["seen_before"], "detail": detail})
     result.update(proofs=proofs, held=True, seen={"pids": parameters["planned"]})
 

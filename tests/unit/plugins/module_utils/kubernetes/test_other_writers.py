@@ -55,6 +55,18 @@ def test_no_answer_to_a_rehearsal_makes_two_embedded_pods_and_one_serves_in_the_
         assert run_of(2).info()["health"]["ok"] and cluster.files == OLD
 
 
+def test_a_lone_pod_that_is_still_starting_keeps_its_place_until_it_has_ended(monkeypatch):
+    cluster, run = Cluster(replicas=1).stand_in(monkeypatch), run_of(1)
+    (pod,) = cluster.pods
+    # Its kubelet has the old file, and may start the container at any moment.
+    pod["status"] = {"phase": "Pending"}
+    cluster.lost.add(f"pod/{pod['metadata']['name']}")
+    run.stage()
+    deleted = []
+    cluster.later(20, lambda: deleted.append("deletionTimestamp" in pod["metadata"]) or cluster.lost.clear())
+    assert not run.stop().get("failed") and deleted == [False]
+
+
 def test_the_strategy_is_given_back_on_timelock_and_stays_recreate_after_a_rollback(monkeypatch):
     cluster = Cluster(replicas=1).stand_in(monkeypatch)
     assert run_of(1).info()["workload"]["can_surge"]
