@@ -32,7 +32,8 @@ from lab.layout import DEFAULT_VERSION, MANAGERS, POSTGRES
 
 LOAD_SECONDS = 3
 CALLBACK = {"ANSIBLE_STDOUT_CALLBACK": "atlasdb.timelock.progress"}
-POINT_OF_NO_RETURN = " 5/9 "
+# With the service in front, a line says that the step has ended, and not that it is waited for.
+POINT_OF_NO_RETURN = "users  5/9 "
 FIRST_STEP = " 1/9 "
 MIXED = "mixed"
 KUBERNETES = "kubernetes"
