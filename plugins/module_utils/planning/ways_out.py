@@ -141,9 +141,9 @@ def _list_begun(service: Service) -> list[str] | None:
         return None
     if "new_list" in record.document:
         return in_order(record.document.get("new_list") or []) or None
-    obeying = [node for node in service.read if 0 < node.obeyed_epoch == record.epoch]
+    obeyed = [(node, node.probe.get("epoch") or {}) for node in service.read if 0 < node.obeyed_epoch == record.epoch]
     # 0.2.0 named no playbook there, and had no other one that holds a node of a finished service.
-    told = [node.probe["epoch"].get("playbook", SERVER_LIST if node.mode == HELD else None) for node in obeying]
+    told = [run.get("playbook", SERVER_LIST if node.mode == HELD else None) for node, run in obeyed]
     return in_order(list(service.request.servers)) if record.document.get("holder") and SERVER_LIST in told else None
 
 
