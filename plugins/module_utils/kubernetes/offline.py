@@ -110,7 +110,7 @@ def _text(workload: Workload, run: Run, held: Hold) -> bytes:
 # started now could issue timestamps a second time, so {workload.name} must stay down.
 # held since: {held.since}
 # by: {json.dumps(run.operator)}, run {json.dumps(run.run_id)}, epoch {run.epoch}
-# To release it: run what status.yml names, which goes on or puts everything back.
+# To release it: the playbook atlasdb.timelock.resume finishes what was begun, and atlasdb.timelock.abort undoes it.
 atlasdb-timelock-held: {workload.notes_name}
 """.encode()
 

@@ -61,8 +61,7 @@ def render(beside: Beside, run: Run, since: str, sha256: str) -> bytes:
 # started now could issue timestamps a second time, so this node must stay down.
 # held since: {since}
 # by: {json.dumps(run.operator)}, run {json.dumps(run.run_id)}, epoch {run.epoch}
-# To release it: run {run.playbook} again, which goes on or puts everything back. (Where another one has gone on since,
-# status.yml names it.)
+# To release it: the playbook atlasdb.timelock.resume finishes what was begun, and atlasdb.timelock.abort undoes it.
 # By hand, and only if {_AS_IT_WAS[run.playbook]}:
 #   mv {shlex.quote(kept)} {shlex.quote(beside.path)} && rm {shlex.quote(beside.marker)}
 atlasdb-timelock-held: {_quoted(kept)}

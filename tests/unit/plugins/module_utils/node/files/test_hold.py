@@ -49,11 +49,11 @@ def test_a_hold_says_who_and_how_to_release_it_and_has_one_key_that_is_no_block(
         ("repair.yml", "still active,\n# and neither calls the service wrong, nor names kvs-identity"),
     ],
 )
-def test_a_hold_names_the_playbook_to_run_again_and_what_allows_to_release_it_by_hand(beside, playbook, while_what):
+def test_a_hold_names_resume_and_abort_and_what_allows_to_release_it_by_hand(beside, playbook, while_what):
     run = Run(*astuple(RUN)[:-1], playbook)
     hold.take(beside, run, {"pids": []}, was_running=False)
     text = disk.read(beside.path)
-    assert f"run {playbook} again".encode() in text and text.count(b"migrate.yml") == (playbook == "migrate.yml")
+    assert b"atlasdb.timelock.resume" in text and b"atlasdb.timelock.abort" in text
     assert while_what.encode() in text
     disk.move(hold.read_marker(beside)["kept"], beside.path)
     assert hold.retake(beside, hold.read_marker(beside), None)
