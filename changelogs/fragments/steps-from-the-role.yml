@@ -1,4 +1,3 @@
 ---
 minor_changes:
-  - handover_steps filter - ``by_all`` follows the role's task files, and names the steps that they include for every
-    node. It now has ``restart_first``, and lacks the steps ``invalidate``, ``read_back`` and ``rename_read_back``.
+  - handover_steps filter - the filter, which is for the roles only, no longer returns ``by_all``. No role read it.

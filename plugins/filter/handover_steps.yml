@@ -19,6 +19,5 @@ EXAMPLES: |
 RETURN:
   _value:
     description:
-      - C(files), the task files of the role in their order; C(by_all), the steps in which each node of a service has a
-        part; and C(titles), what each step is called.
+      - C(files), the task files of the role in their order, and C(titles), what each step is called.
     type: dict

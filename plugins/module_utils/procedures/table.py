@@ -186,9 +186,5 @@ def title(step: str, procedure: str = MIGRATE) -> str:
 
 def steps_for_role(procedure: str) -> Result:
     """The result of the filter handover_steps."""
-    includes = _includes(procedure)
-    return {
-        "files": [PROCEDURES[procedure]],
-        "by_all": [step for step, include in includes.items() if "timelock_step_file" not in include["vars"]],
-        "titles": {step: include["name"] for step, include in includes.items()},
-    }
+    titles = {step: include["name"] for step, include in _includes(procedure).items()}
+    return {"files": [PROCEDURES[procedure]], "titles": titles}

@@ -8,6 +8,6 @@
   vars: {timelock_step: put_back}
   when: timelock_awaits_put_back
 
-- name: Take the service back if no node has come to serve
+- name: Roll the service back if no node has come to serve
   ansible.builtin.include_tasks: failure/roll_back.yml
   when: timelock_of_coordinator.timelock_left.turns_back | default(false)

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# No node has come to serve where the service was to go, so the run takes it back by itself.
+# No node has come to serve where the service was to go, so the run rolls it back by itself.
 - name: Keep what went wrong
   ansible.builtin.set_fact:
     timelock_given_up: >-

@@ -105,10 +105,6 @@ def test_the_titles_of_a_procedure_count_its_steps(way):
     assert numbers == [f"({number}/{len(numbers)})" for number in range(1, len(numbers) + 1)]
 
 
-def test_the_filter_names_the_steps_that_are_included_for_every_node():
-    assert steps.steps_for_role("migrate")["by_all"] == ["prepare", "stop", "restart_first", "restart_others"]
-
-
 @pytest.mark.parametrize("way", steps.PROCEDURES)
 def test_every_step_is_skipped_after_a_failure_and_notes_its_own_by_one_rescue(way):
     for entry in entries(way):
