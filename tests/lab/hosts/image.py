@@ -38,7 +38,7 @@ COMMANDS = (
 )
 TOOLS = {
     "systemd-nspawn": "systemd-container", "mmdebstrap": "mmdebstrap", "ip": "iproute2", "nsenter": "util-linux",
-    "ssh": "openssh-client", "ssh-keygen": "openssh-client",
+    "unshare": "util-linux", "ssh": "openssh-client", "ssh-keygen": "openssh-client",
 }  # fmt: skip
 BUILD_SECONDS = 900
 CAPABILITIES = 1 << 12 | 1 << 21
@@ -122,7 +122,9 @@ def _build(folder: Path, packages: Sequence[str]) -> None:
     made = Path(tempfile.mkdtemp(prefix=".hosts-", dir=folder.parent))
     made.chmod(0o755)
     hooks = [f'--customize-hook=chroot "$1" {command}' for command in COMMANDS]
-    _run("mmdebstrap", "--quiet", "--variant=minbase", f"--include={','.join(packages)}", *hooks, SUITE, made)
+    # It mounts /proc, /sys and /dev there. If it outlives a killed run, the next one must not remove files in those.
+    bootstrap = ["unshare", "--mount", "mmdebstrap", "--quiet", "--variant=minbase"]
+    _run(*bootstrap, f"--include={','.join(packages)}", *hooks, SUITE, made)
     requirements, constraints = _requirements()
     _run(
         sys.executable, "-m", "pip", "install", "--quiet", "--no-input", "--disable-pip-version-check",
