@@ -39,6 +39,7 @@ from ansible.playbook.role import Role
 from ansible.playbook.role_include import IncludeRole
 from ansible.playbook.task import Task
 from ansible.plugins.strategy import StrategyBase
+from ansible.release import __version__
 from ansible.utils import vars as unique_ids
 from ansible.vars.manager import VariableManager
 
@@ -139,7 +140,12 @@ def fork_only_with(lock: AbstractContextManager[object]) -> None:
 
 
 def sleep_while_forks_are_busy() -> None:
-    """From now on Ansible sleeps until a worker ends. It would ask each of them thousands of times a second."""
+    """From now on Ansible sleeps until a worker ends. It would ask each of them thousands of times a second.
+
+    Later versions than 2.19 answer their workers' calls in that loop, and are left as they are.
+    """
+    if not __version__.startswith("2.19."):
+        return
     queue_task = StrategyBase._queue_task
 
     def queue_when_free(strategy: StrategyBase, *args: Any, **kwargs: Any) -> None:
