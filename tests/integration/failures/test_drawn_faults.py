@@ -144,7 +144,8 @@ def status_after(services: Fleet, run: Run, lost: str | None) -> Run:
     status = services.begin("status.yml")
     assert_true(services, status, lost)
     # status.yml cannot know of a run that the store has never heard of.
-    assert not (printed(run) and printed(status)) or printed(run) == printed(status), run.tail + status.tail
+    own = [command for command in printed(run) if "/status.yml" not in command]
+    assert not (own and printed(status)) or own == printed(status), run.tail + status.tail
     return status
 
 
@@ -209,7 +210,7 @@ def test_a_lasting_fault_of_one_node_costs_that_node_and_the_printed_command_sta
                 status_after(services, run, lost)
             two_serve = all_serve(others, 30)
             serving = sum(truth(one).startswith("serving") for one in services.nodes)
-            has_arrived = run.ok or any(re.search(r"Its store is \w+", line) for line in run.last_screen)
+            has_arrived = run.ok or any(re.search(r"Its (store|namespace) is \w+|It was \w+", line) for line in run.last_screen)
             where = "where the run was to take them" if has_arrived else "as before the run"
             record_property("outcome", f"{serving} of 3 serve, {where}, exit status {run.process.returncode}")
             # Only a node that may live on the other side keeps the others down, and none of these faults makes one.

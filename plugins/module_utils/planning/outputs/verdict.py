@@ -14,6 +14,7 @@ from ...refusal import Refusal
 from ..course import (
     GO_BACK,
     LEFT_ALONE,
+    MIGRATE,
     MIGRATED,
     MOVES,
     NEW,
@@ -35,7 +36,7 @@ from .conditions import describe_service, shortened
 from .downtime import downtime
 from .failed_services import Failed, ToType, commands_of, last_screen, lines_of, plain_command_lines
 from .in_part import arrived_in_part, missing_nodes
-from .status import CommandFor, no_command, status_of, trouble
+from .status import STATUS, CommandFor, Instruction, no_command, status_of, trouble
 from .steadiness import check_stayed_up, seconds_watched
 
 NOT_BEGUN = "not begun"
@@ -240,6 +241,7 @@ def _failed(
 ) -> Failed:
     """What the last screen says of a service that has not gone its way."""
     goal, refusals = TO_BE.get(service.todo, MIGRATED), [*service.refusals, *plan["refusals"]]
+    has_arrived = (end["failure"] or {}).get("step") in AFTER_THE_STEPS
     if end["outcome"] == REFUSED:
         more = f" All {len(refusals)} reasons are in the report." if len(refusals) > 1 else ""
         result = f"The plan has refused it, and nothing was touched.{more}"
@@ -247,7 +249,7 @@ def _failed(
         result = "The run has not begun with it."
     elif end["in_part"]:
         result = f"{end['in_part']}."
-    elif (end["failure"] or {}).get("step") in AFTER_THE_STEPS:
+    elif has_arrived:
         result = f"It was {goal}, but the last reading does not show it as the run left it."
     else:
         result = f"It is not {goal}{': the run has rolled it back' if end['turned_back'] else ''}."
@@ -264,7 +266,11 @@ def _failed(
     again = None if any(one["code"] in _NOT_FOR_THIS_SERVICE for one in causes) else playbook
     was_touched = bool((voice.get("timelock_intent") or {}).get("document"))
     needs = service.rollback_needs if (voice.get("timelock_restored") or {}).get("bound") else []
-    return Failed.of(service.service, result, causes, needs, now, None if was_touched else again, end["missing"])
+    failed = Failed.of(service.service, result, causes, needs, now, None if was_touched else again, end["missing"])
+    # After a rehearsal or a rollback, the planner's next step is a migration. Nobody has asked for one.
+    if has_arrived and service.todo != MIGRATE and failed.instructions[0].do.startswith("migrate.yml"):
+        return failed._replace(instructions=[Instruction("When that is fixed", STATUS)])
+    return failed
 
 
 _LOST = (

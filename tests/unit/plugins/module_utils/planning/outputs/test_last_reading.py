@@ -201,6 +201,14 @@ LEFT_OUT = {
     "timelock_left": {"way": "forward", "as_it_was": False, "words": "left", "nodes_down": {"orders-2": WHY}},
 }
 UNFINISHED = fleets.invalidated(record=fleets.record())
+@pytest.mark.parametrize("todo", ["rehearse", "reverse"])
+def test_a_run_that_has_left_a_service_embedded_and_then_lost_a_node_does_not_say_to_migrate(todo):
+    plan = run_of({"orders": {**read(LEADERS, EMBEDDED), "todo": todo}})
+    now = read(LEADERS, EMBEDDED, STEADY, dict.clear)
+    told = verdict(plan, {"orders": DONE}, {}, False, {"orders": now}, Terminal(command_for=lambda do: do))
+    assert told["services"]["orders"]["command"] == told["last_screen"][-1].strip() == "status.yml"
+
+
 GUARDED = fleets.invalidated(guarded=True, record=fleets.record(direction="reverse"))
 RENAMING = fleets.invalidated(record=fleets.record(direction="rename", rename_to="shop", renamed_from="orders"))
 ONE_MISSING = "and one node is missing: orders-2."
