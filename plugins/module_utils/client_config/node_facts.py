@@ -219,7 +219,7 @@ def describe(probe: NodeInfo, options: dict, rendered: str | None = None) -> Nod
         "anew": None,
         "planned": {"diff": "", "changed": False, "files": []},
         "probe": cast("NodeInfo", {key: one for key, one in probe.items() if key not in (*_CONTENT, "invocation")}),
-        "content": cast("Content", {key: one for key, one in probe.items() if key in _CONTENT}),
+        "content": cast(Content, {key: one for key, one in probe.items() if key in _CONTENT}),
     }
     try:
         node = NodeConfig(probe, options, rendered)
@@ -232,7 +232,7 @@ def describe(probe: NodeInfo, options: dict, rendered: str | None = None) -> Nod
             "namespace_explicit": config.namespace_explicit,
             "login": config.login,
             "way": (node.filled or config).way,
-            "timelock": cast("TimelockInConfig", asdict(config.timelock)) if config.timelock else None,
+            "timelock": cast(TimelockInConfig, asdict(config.timelock)) if config.timelock else None,
             "shared": config.shared(),
             "version": node.version,
             "from_template": rendered is not None,

@@ -53,7 +53,7 @@ def look(workload: Workload) -> NodeInfo:
         "kept_content_b64": _kept(workload, hold.sha256 if hold else None),
         "embedded": _former(workload, embedded) if embedded else None,
         "environment": {name: value for name, value in environment.items() if f"${{{name}".encode() in texts},
-        "hold": cast("Marker", known_fields(hold)) if hold else None,
+        "hold": cast(Marker, known_fields(hold)) if hold else None,
         "hold_intact": bool(hold) and workload.is_hold_intact,
         "hold_undone": bool(hold) and not workload.is_hold_intact and workload.has_known_file,
         "seen_before": workload.was_seen,

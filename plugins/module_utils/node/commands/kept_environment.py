@@ -131,7 +131,7 @@ def recall(node: Node) -> Environment | None:
     kept = _kept(node)
     if kept is None:
         return None
-    limits = [(which, soft, hard) for which, soft, hard in kept["limits"]]
+    limits = [(limit[0], limit[1], limit[2]) for limit in kept["limits"]]
     return Environment(Setting(kept["environment"], limits, kept["umask"]), kept["own_pid_file"])
 
 
