@@ -191,6 +191,11 @@ class Node:
         return self.process.seen and not self.running and bool(listening or self.healthy)
 
     @property
+    def is_stuck(self) -> bool:
+        """Of a node that does not serve: whether only a stop can help. That would end a workload's ready pods too."""
+        return self.running and not self.may_be_starting and not self.workload.get("ready")
+
+    @property
     def is_held_and_down(self) -> bool:
         """Whether its hold is intact, and no process of it runs."""
         return bool(self.probe.get("hold_intact")) and self.process.seen and not self.running

@@ -54,7 +54,7 @@ def corrected_nodes(service: Service) -> list[Node]:
 
 def nodes_to_restart(service: Service) -> list[str]:
     """The stranded nodes that are stopped again: they get other files, or their start hangs."""
-    hanging = [node for node in stranded_nodes(service) if node.running and not node.may_be_starting]
+    hanging = [node for node in stranded_nodes(service) if node.is_stuck]
     return [node.name for node in (*corrected_nodes(service), *hanging)]
 
 

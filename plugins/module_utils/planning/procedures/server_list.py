@@ -27,7 +27,7 @@ def course(service: Service) -> Course:
     old = [node.name for node, used, named in configuration_checks.lists_of_servers(service) if _differ(used, named)]
     old = [] if service.request.starts_only else old
     down = [node.name for node in service.read if not node.serves]
-    hanging = [node.name for node in service.read if node.name in down and node.running and not node.may_be_starting]
+    hanging = [node.name for node in service.read if node.name in down and node.is_stuck]
     stop = [node.name for node in service.read if node.name in (*old, *hanging) or node.mode == HELD]
     turns = in_turns(down, stop)
     todo = NEW_LIST if turns else NOTHING

@@ -39,6 +39,14 @@ def planned(node, store=None, **settings):
     return plan["services"]["orders"]
 
 
+@pytest.mark.parametrize(("ready", "stopped"), [(2, []), (0, ["orders-1"])])
+def test_a_workload_whose_start_has_failed_is_stopped_again_only_if_no_pod_serves(ready, stopped):
+    node = workload("timelock", ready=ready)
+    node["look"]["probe"].update(health={"ok": False, "detail": "a pod is missing"}, as_switched=True)
+    node["look"]["anew"] = {"changed": False, "problems": []}
+    assert planned(node, fleets.invalidated(record=fleets.record()))["nodes_to_stop"] == stopped
+
+
 def test_a_leader_block_is_compared_with_the_replicas():
     three, two = workload(), workload(replicas=2)
     for node in (three, two):
