@@ -1,3 +1,4 @@
 ---
 bugfixes:
-  - A rehearsal or a rollback that lost a node after its last step said to type ``migrate.yml``. It names ``status.yml``.
+  - A rehearsal or a rollback that lost a node after its last step said to type ``migrate.yml``.
+    It names ``status.yml``.

@@ -210,7 +210,7 @@ def test_a_lasting_fault_of_one_node_costs_that_node_and_the_printed_command_sta
                 status_after(services, run, lost)
             two_serve = all_serve(others, 30)
             serving = sum(truth(one).startswith("serving") for one in services.nodes)
-            has_arrived = run.ok or any(re.search(r"Its (store|namespace) is \w+|It was \w+", line) for line in run.last_screen)
+            has_arrived = run.ok or bool(re.search(r"Its (store|namespace) is|It was \w+", "\n".join(run.last_screen)))
             where = "where the run was to take them" if has_arrived else "as before the run"
             record_property("outcome", f"{serving} of 3 serve, {where}, exit status {run.process.returncode}")
             # Only a node that may live on the other side keeps the others down, and none of these faults makes one.
