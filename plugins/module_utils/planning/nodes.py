@@ -192,7 +192,7 @@ class Node:
 
     @property
     def is_stuck(self) -> bool:
-        """Of a node that does not serve: whether only a stop can help. That would end a workload's ready pods too."""
+        """A node that does not serve is stuck if its process runs, is past its start, and has no ready pod."""
         return self.running and not self.may_be_starting and not self.workload.get("ready")
 
     @property
