@@ -78,7 +78,7 @@ def _changes(lines: list[Line]) -> Iterator[Change]:
             continue
         if line["effect"] == _STOP and not line.get("still_serves"):
             yield Change(line["node"], True, _after(begun[0], line.get("served_for", 0)) if begun else time, line)
-        elif has_come_up(line):
+        elif has_come_up(line) or _serves(line):
             if begun[1:] and "seconds" in line and (in_background := _after(begun[0], line["seconds"])) < begun[-1]:
                 time = in_background
             yield Change(line["node"], False, _after(time, -line.get("served_for", 0)), line)
@@ -91,6 +91,11 @@ def has_come_up(line: Line) -> bool:
     """Whether a line shows that its node serves, or was put back."""
     done = line.get("effect") == _START and line["came"] in DONE
     return done and (SERVING in proofs_of(line) or line["step"] == PUT_BACK)
+
+
+def _serves(line: Line) -> bool:
+    """Whether a start has led to timestamps. One pod of a workload is enough for that."""
+    return SERVING in proofs_of(line) or line.get("serves_in_part", False)
 
 
 def _after(time: str, seconds: float) -> str:
@@ -142,7 +147,7 @@ def _first_timestamp(changes: list[Change], nodes: int) -> Change | None:
     for change in changes:
         if change.is_stop:
             lasting.pop(change.node, None)
-        elif SERVING in proofs_of(change.line):
+        elif _serves(change.line):
             lasting.setdefault(change.node, change)
     starts = list(lasting.values())
     needed = nodes // 2 + 1 if starts and starts[0].line["step"] in _ELECTING else 1
@@ -163,7 +168,7 @@ def node_times(parts: Iterable[Part]) -> dict[str, NodeTime]:
     serving: dict[str, str] = {}
     for part in parts:
         for node, is_stop, time, line in part.changes:
-            is_start = not is_stop and SERVING in proofs_of(line)
+            is_start = not is_stop and _serves(line)
             if is_stop or (is_start and line.get("started", True)):
                 stopped.setdefault(node, time if is_stop and part.plan.up.get(node) else None)
             if is_stop:

@@ -57,7 +57,7 @@ UNKNOWN = "unknown"
 
 _TOLD: Final = (
     "code", "found", "before", "after", "epoch", "holder", "fresh_timestamp", "started", "ended", "accepted_unproven",
-    "standbys", "seconds", "served_for", "still_serves",
+    "standbys", "seconds", "served_for", "still_serves", "serves_in_part",
 )  # fmt: skip
 _TOLD_OF_A_LOOK: Final = (
     "code", "found", "state", "store", "bound", "backup", "corroboration", "fresh_timestamp", "leader", "unseen",

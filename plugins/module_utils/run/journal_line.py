@@ -138,6 +138,8 @@ class Line(Who, total=False):
     """For how long a workload served on after its stop began, or had served when its start ended. Since 0.5.0."""
     still_serves: bool
     """Whether a stop has failed and left the workload serving. Since 0.5.0."""
+    serves_in_part: bool
+    """Whether a pod of the workload was ready when its start ended, also if that has failed. Since 0.5.0."""
     warnings: list[str]
     """What the effect has noticed. Since 0.5.0."""
 

@@ -131,7 +131,7 @@ def test_the_report_of_a_resumed_way_back_has_the_whole_outage(story):
     whole = times(story.resumed, "reverse_start_first")[-1] - times(story.killed, "quiet_stop")[0]
     end = json.loads(story.resumed.with_suffix(".json").read_text())["services"][story.first.name]["end"]
     assert end["outage_seconds"] == whole.total_seconds()
-    assert f"outage {end['outage_seconds']} s" in story.verdict[0]
+    assert f"outage {end['outage_seconds']:.1f} s" in story.verdict[0]
 
 
 def test_one_that_is_put_back_does_not_hinder_the_other_of_its_wave(story):

@@ -151,7 +151,7 @@ def test_its_outage_is_that_of_the_interrupted_run_the_killed_one_and_the_last_t
     lines = [line for path in sorted(story.fleet.reports.glob("*.jsonl"))[1:] for line in _journal(path)]
     times = [line["time"] for line in lines if line["service"] == name and line.get("effect") in ("stop", "start")]
     whole = datetime.fromisoformat(times[-1]) - datetime.fromisoformat(times[0])
-    assert f"outage {whole.total_seconds()} s" in story.alone.verdict[0]
+    assert f"outage {whole.total_seconds():.1f} s" in story.alone.verdict[0]
 
 
 def test_the_same_command_goes_on_after_an_interrupted_run_and_a_killed_one(story):

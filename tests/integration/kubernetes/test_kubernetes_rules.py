@@ -95,27 +95,34 @@ def test_a_migration_waits_for_pods_in_order_an_init_container_and_a_grace_perio
         assert "one by one" in run.output and "one by one" in services.report()[1]
 
 
-def test_a_first_pod_that_cannot_start_costs_that_pod_and_the_printed_command_restarts_no_other(cluster, lab, tmp_path):
-    with workloads(cluster, lab, tmp_path, Shape(STATEFUL_SET, 3, init_failures=0)) as services:
-        (workload,) = services.workloads
-        first, *others = (f"{workload.name}-{place}" for place in range(3))
-        fault = workload.trust_store.with_name(first)
-        services.own[workload] = {"atlasdb_start_timeout": seconds_by(fault, 600, 60)}
-        services.write()
-        fault.touch()
+def test_a_first_pod_that_cannot_start_costs_that_pod_and_resume_restarts_no_other(cluster, lab, tmp_path):
+    shape = Shape(STATEFUL_SET, 3, init_failures=0)
+    with workloads(cluster, lab, tmp_path, shape, shape) as services:
+        resumed, aborted = services.workloads
+        faults = [workload.trust_store.with_name(f"{workload.name}-0") for workload in services.workloads]
+        for workload, fault in zip(services.workloads, faults, strict=True):
+            services.own[workload] = {"atlasdb_start_timeout": seconds_by(fault, 600, 60)}
+            fault.touch()
+        services.set(timelock_waves=[2])
 
         run = services.play("migrate.yml")
 
-        assert not run.ok and "Its store is migrated, and one pod is missing" in " ".join(run.last_screen), run.tail
-        assert await_timestamps(workload, others) == {"timelock"}
-        serving = workload.processes()
-        fault.unlink()
+        assert not run.ok and "Its store is migrated, and one pod is missing. Outage" in run.output, run.tail
+        for workload in services.workloads:
+            assert await_timestamps(workload, [f"{workload.name}-1", f"{workload.name}-2"]) == {"timelock"}
+        serving = resumed.processes()
+        for fault in faults:
+            fault.unlink()
 
-        run = services.type(run.commands[0])
+        for workload, playbook in ((resumed, "resume.yml"), (aborted, "abort.yml")):
+            (command,) = (one for one in run.commands if playbook in one and workload.name in one)
+            typed = services.type(command)
+            assert typed.ok, typed.tail
 
-        assert run.ok, run.tail
-        services.assert_migrated()
-        assert all(process in workload.processes() for process in serving)
+        services.assert_serves(resumed, "timelock")
+        services.assert_serves(aborted, "leader")
+        services.assert_clean()
+        assert all(process in resumed.processes() for process in serving)
 
 
 def test_a_writer_that_undoes_the_hold_is_named_and_its_second_write_is_refused_before_a_pod_stops(

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Mapping
 from datetime import datetime
 from typing import Any
@@ -22,10 +23,10 @@ def downtime(before: ServicePlan, end: Mapping[str, Any], now: ServicePlan | Non
     """
     times = end["node_times"]
     if end["outage_seconds"] is not None:
-        said = f"outage {end['outage_seconds']} s"
+        said = f"outage {end['outage_seconds']:.1f} s"
         said += "" if end["expected_seconds"] is None else f" (expected {end['expected_seconds']} s)"
         said += " on top of its time down before this run" if before.down and not before.resuming else ""
-        return said if end["window_seconds"] is None else f"{said}, window {end['window_seconds']} s"
+        return said if end["window_seconds"] is None else f"{said}, window {end['window_seconds']:.1f} s"
     if not times:
         return None
     if before.down and not end["down_since"]:
@@ -34,7 +35,7 @@ def downtime(before: ServicePlan, end: Mapping[str, Any], now: ServicePlan | Non
     if stops:
         return _still_down(stops, now)
     longest = max(one["seconds"] or 0 for one in times.values())
-    return f"no node down for more than {longest} s" if longest else None
+    return f"no node down for more than {math.ceil(longest)} s" if longest else None
 
 
 def _still_down(stops: Mapping[str, str], now: ServicePlan | None) -> str:

@@ -77,6 +77,15 @@ def test_the_time_in_which_pods_served_during_a_call_is_no_outage_and_what_was_n
     assert history(stopped, "orders")["warnings"] == [f"{ONE}: Somebody else writes the Secret."]
 
 
+def test_the_outage_of_a_workload_ends_with_its_first_pod_though_another_never_starts():
+    def after_failed_start(**told):
+        failed = call("start", "restart_first", ONE, 10, 55, failed=True, code="node-unhealthy", started=True, **told)
+        return times(stop(ONE, 1, 9), failed, nodes=[ONE], up={ONE: True})
+
+    assert after_failed_start(served_for=40, serves_in_part=True)["outage_seconds"] == 14
+    assert "outage_seconds" not in after_failed_start(served_for=40, serves_in_part=False)
+
+
 def test_a_stop_that_was_refused_while_the_pods_still_served_is_no_outage():
     refused = stop(ONE, 1, 9, served_for=5, still_serves=True)
     assert "outage_seconds" not in times(refused, start(ONE, 30, 31, step="put_back"), nodes=[ONE], up={ONE: True})
@@ -102,7 +111,7 @@ IN_TURNS = [
         ([all_stop(1, 2), start(ONE, 3, 41, step="put_back")], "serving", "outage 40.0 s (expected 7 s)"),
         ([all_stop(1, 2)], "down", "outage 49 s so far, since 18:05:01 UTC"),
         ([stop(ONE, 1, 2, step="node_by_node")], "serving", f"told to stop at 18:05:01 UTC: {ONE}"),
-        (IN_TURNS, "serving", "no node down for more than 5.0 s"),
+        (IN_TURNS, "serving", "no node down for more than 5 s"),
     ],
 )
 def test_a_run_that_has_failed_says_for_how_long_it_has_kept_the_service_down(calls, state, said):

@@ -56,7 +56,7 @@ def test_an_outage_is_compared_with_the_one_that_the_plan_expected():
     plan["expected"] = {"outage_seconds": {"orders": 4.5}}
     told = verdict(plan, {"orders": MIGRATED}, {"orders": TIMES}, False)
     assert told["services"]["orders"]["expected_seconds"] == 4.5
-    assert told["lines"][0].endswith(", outage 1.5 s (expected 4.5 s), window 2.25 s")
+    assert told["lines"][0].endswith(", outage 1.5 s (expected 4.5 s), window 2.2 s")
 
 
 def test_a_refused_service_that_is_left_out_is_no_failure_and_named():
