@@ -76,6 +76,11 @@ def note_servers_lock(is_held: bool) -> None:
     _remember({"servers": is_held})
 
 
+def note_servers_failed() -> None:
+    """Remember that the run has failed on one of TimeLock's servers, after it had begun to change them."""
+    _remember({"screen": servers_message(called_playbook(), has_failed=True)})
+
+
 def _remember(noted: Mapping[str, object]) -> None:
     text = json.dumps(noted).encode() + b"\0"
     if len(text) <= len(_NOTE):
@@ -123,12 +128,13 @@ def _show(lines: list[str]) -> None:
             os.write(2, f"{text}\n".encode())
 
 
-def servers_message(playbook: str | None) -> list[str]:
+def servers_message(playbook: str | None, has_failed: bool = False) -> list[str]:
     """The final message for a run that was at work on TimeLock's servers.
 
     A ``playbook`` of the user's own may set variables, such as the version, that the collection's would lack.
     """
-    again = to_type(_SERVERS, "To go on") if playbook == _SERVERS else ["To go on, type the same command."]
+    purpose = "When the cause above the recap is fixed" if has_failed else "To go on"
+    again = to_type(_SERVERS, purpose) if playbook == _SERVERS else [f"{purpose}, type the same command."]
     return [_IN_THE_MIDDLE, "A server of TimeLock may be stopped, and stays so until a run goes on.", *again]
 
 

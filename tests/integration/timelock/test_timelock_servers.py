@@ -279,6 +279,7 @@ def test_a_second_server_is_not_stopped_while_another_is_down(cluster):
     try:
         run = cluster.play(cluster.version, timelock_server_start_timeout=20)
         assert not run.ok and run.codes[-1:] == ["server-not-serving"], run.tail
+        assert run.commands[0].endswith("/timelock_servers.yml"), run.tail
         assert cluster.process("tl-1") != "0" and cluster.process("tl-3") != "0"
     finally:
         cluster.hosts["tl-2"].run("chmod", "755", "/usr/lib/jvm/lab/bin/openssl")

@@ -74,6 +74,7 @@ def test_the_number_that_was_named_for_a_lost_timelock_is_in_the_command_of_its_
 def test_a_run_on_the_servers_names_their_playbook_only_if_that_was_called():
     assert servers_message("timelock_servers.yml")[-1] == "ansible-playbook atlasdb.timelock.timelock_servers"
     assert servers_message(None)[-1] == "To go on, type the same command."
+    assert servers_message(None, has_failed=True)[-1].startswith("When the cause above the recap is fixed")
 
 
 LOCKED = line(0, "o-1", "record", "changed", "prepare", holder={"run_id": "run"})
