@@ -130,6 +130,11 @@ switched:
   description: Whether this call changed the configuration file, or would in check mode.
   returned: when it got that far
   type: bool
+held:
+  description: Whether the node's hold is still in place.
+  returned: when the change of the file was refused on a host
+  type: bool
+  version_added: 0.5.0
 started:
   description: Whether the service was started by this call, or would be in check mode.
   returned: when it got that far

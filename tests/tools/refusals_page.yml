@@ -97,7 +97,7 @@ The nodes' configuration:
   config-not-writable: |
     *Plan, window.* The folder of the configuration file is full, read-only or immutable, or the login may not write
     there. On Kubernetes the file is not from a ConfigMap or a Secret, or that is immutable. No hold is possible. Or
-    the node's temporary folder is full, so that Ansible can run no module there.
+    the node's disk is broken, or its temporary folder is full, so that Ansible can run no module there.
   config-template: |
     What `atlasdb_config_template` renders for a node is not this service's configuration with TimeLock. The message
     says what is wrong. `plan --diff` without the template shows what an edited file would have.

@@ -12,6 +12,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ..node.commands import kept_environment
+from ..node.files import hold
 from ..node.files.epoch import Run, obey, require_current
 from ..node.files.lock import WARNINGS
 from ..node.files.rewriting import SETTINGS
@@ -20,6 +21,7 @@ from ..node.moved_link import moved_link
 from ..node.node import Node
 from ..node.offline import PAUSE_IT, Restarts
 from ..node.online import Starting, prove_configured, put_back, require_handover, switch_in, wants_start
+from ..refusal import Refusal
 
 ARGUMENT_SPEC = {
     **effect_arguments(),
@@ -52,7 +54,12 @@ def node_online(module: AnsibleModule, result: dict[str, Any]) -> None:
         return
     with locked(node.install, module, result):
         obey(node.install, run)
-        result["switched"] = result["changed"] = _change(node, run, parameters, restarts, effects=True)
+        try:
+            result["switched"] = result["changed"] = _change(node, run, parameters, restarts, effects=True)
+        except Refusal:
+            marker = hold.read_marker(node.install)
+            result["held"] = marker is not None and hold.is_intact(node.install, marker)
+            raise
         result.update({"started": False, "proof": None, "proofs": [], WARNINGS: []})
         if parameters["start"] and wants_start(node, parameters["state"]):
             _start(node, parameters, began, result, restarts)

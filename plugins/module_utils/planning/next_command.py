@@ -21,7 +21,11 @@ from .facts import Service
 from .nodes import EMBEDDED_MODES, HELD
 from .service import plan_service
 from .service_plan import ServicePlan
+from .sides import why_absent
 from .ways_out import ABORT, RESUME, Choice, asking, choose, number_to_vouch_for, timelock_is_away
+
+MIGRATE_ALL = "migrate.yml"
+"""The next command of a service that no run has begun with. It is the same for the whole fleet."""
 
 NUMBER = "NUMBER"
 """Stands in a command for the number that only the operator can name for a lost TimeLock."""
@@ -81,13 +85,14 @@ def _wanted(service: Service) -> Call | None:
         repairs = bool(needed_repair(service))
         return resume or Call(_for(service, "repair.yml" if repairs else "migrate.yml"), Choice(repair=repairs))
     if resume:
-        return resume if any(node.is_down or node.mode == HELD for node in service.nodes) else None
+        may_be_down = any(node.is_down or node.mode == HELD or why_absent(node) for node in service.nodes)
+        return resume if may_be_down else None
     if record.rehearsal and service.state == ACTIVE and _has_failed(service):
         rolling = f"-e timelock_rehearse_rolling={str(record.rehearsal == ROLLING).lower()}"
         return Call(f"{_for(service, 'rehearse.yml')} {rolling}", Choice(rehearsal=record.rehearsal))
     if needed_repair(service):
         return Call("repair.yml", Choice(repair=True))
-    return None if service.done or service.request.is_new else Call("migrate.yml", Choice())
+    return None if service.done or service.request.is_new else Call(MIGRATE_ALL, Choice())
 
 
 def _has_failed(service: Service) -> bool:

@@ -16,8 +16,10 @@ from dataclasses import replace
 from ..bound import ACTIVE
 from ..refusal import Refusal
 from .ansible_errors import unread_host
+from .checks.node_checks import check_nodes_ready
+from .checks.reach_checks import check_nodes_reach_timelock
 from .checks.record_checks import check_no_other_procedure
-from .course import MIGRATE, MOVES, RENAME, REVERSE, Course
+from .course import MIGRATE, MOVES, NEW_LIST, RENAME, REVERSE, Course
 from .facts import Service
 from .nodes import HELD, TIMELOCK, Node
 from .starts import EMBEDDED, UNKNOWN, Standing, decide_starts, timelock_side
@@ -44,7 +46,12 @@ def sides_now(service: Service) -> dict[str, str]:
 
 
 def _side_now(service: Service, node: Node) -> str:
-    noted = service.sides_on_record.get(node.name, UNKNOWN)
+    # All were gone when TS was read, and none has taken a block since.
+    is_handed_over = service.invalidated and service.record.is_ts(service.store["backup"])
+    is_unnoted = service.request.direction == MIGRATE and _relies_on_record(service) and not service.sides_on_record
+    if is_handed_over and is_unnoted and not _belies(node, UNKNOWN):
+        return goal_of(service)
+    noted = service.sides_on_record.get(node.name, goal_of(service) if _stays_on_timelock(service) else UNKNOWN)
     # Unless a rollback has proved it gone, such a node may have a block from before the invalidation.
     if noted == EMBEDDED and not service.live and service.record.began != REVERSE:
         noted = UNKNOWN
@@ -69,11 +76,28 @@ def _belies(node: Node, noted: str) -> bool:
 
 def is_open(service: Service) -> bool:
     """Whether the unfinished run has taken all proofs that let nodes start at its goal, and they still hold."""
-    goal = goal_of(service)
     if service.request.direction == REVERSE:
         return service.live
-    is_noted = bool(service.sides_on_record) and service.record.document["sides"]["open"] == goal
-    return service.invalidated and is_noted and all(side in (HELD, goal) for side in sides_now(service).values())
+    return _was_opened(service) and all(side in (HELD, goal_of(service)) for side in sides_now(service).values())
+
+
+def _was_opened(service: Service) -> bool:
+    is_noted = bool(service.sides_on_record) and service.record.document["sides"]["open"] == goal_of(service)
+    return service.invalidated and is_noted
+
+
+def _relies_on_record(service: Service) -> bool:
+    """Whether the run goes on with an unfinished one. A repair may lack proofs until it has passed its read back."""
+    request, record = service.request, service.record
+    needs_all = request.rehearsal or request.puts_back or (record.document.get("repair") and not _was_opened(service))
+    return record.unfinished and not needs_all and not check_no_other_procedure(service)
+
+
+def _stays_on_timelock(service: Service) -> bool:
+    """Whether the run only starts or restarts nodes of a migrated service, which all have one counter."""
+    request = service.request
+    is_migrated = service.invalidated and not service.record.unfinished and not service.embedded
+    return request.direction == NEW_LIST and not request.puts_back and is_migrated
 
 
 def why_absent(node: Node) -> Refusal | None:
@@ -88,15 +112,9 @@ def why_absent(node: Node) -> Refusal | None:
 
 def accounted_for(service: Service) -> list[str]:
     """The nodes that need no new proof: they are held and gone on record, or can only live at the goal."""
-    request, record = service.request, service.record
-    needs_all = request.rehearsal or request.puts_back or record.document.get("repair")
-    if not record.unfinished or needs_all or check_no_other_procedure(service):
+    if not _relies_on_record(service):
         return []
-    sides, goal = sides_now(service), goal_of(service)
-    if request.direction == MIGRATE and service.invalidated and record.is_ts(service.store["backup"]):
-        # All were gone when TS was read, and none has taken a block since.
-        unnoted = [node.name for node in service.nodes if not service.sides_on_record and not _belies(node, UNKNOWN)]
-        sides.update(dict.fromkeys(unnoted, goal))
+    request, record, sides, goal = service.request, service.record, sides_now(service), goal_of(service)
     # A node on TimeLock beside an active store means that the store has lost its invalidation.
     has_lost = request.direction == MIGRATE and service.state == ACTIVE and not record.client_may_migrate
     return [name for name, side in sides.items() if side == HELD or (side == goal and not has_lost)]
@@ -105,15 +123,24 @@ def accounted_for(service: Service) -> list[str]:
 def without_absent(service: Service, course_of: Callable[[Service], Course]) -> tuple[Service, Course]:
     """The service as its plan is checked, and the run's course.
 
-    The nodes that no run can work on are left out, if an unfinished run can start another one without them. That is at
-    its goal, or else where the service was. Otherwise they stay in, and the plan refuses them.
+    The nodes that no run can work on are left out, if another one can be started without them. An unfinished run
+    starts it at its goal, or else where the service was. Otherwise they stay in, and the plan refuses them.
     """
-    absent = {node.name: why for node in service.nodes if (why := why_absent(node))}
-    goes_on = service.record.unfinished and service.state and not check_no_other_procedure(service)
-    if absent and goes_on and service.request.direction in (MIGRATE, REVERSE, RENAME):
-        rest = replace(
-            service, nodes=tuple(node for node in service.nodes if node.name not in absent), absent=tuple(absent)
-        )
+    whole = course_of(service)
+    absent = {**_unfit(service, whole), **{node.name: why for node in service.nodes if (why := why_absent(node))}}
+    rest = replace(
+        service, nodes=tuple(node for node in service.nodes if node.name not in absent), absent=tuple(absent)
+    )
+    if not (absent and rest.nodes and service.state):
+        return service, whole
+    down = [node.name for node in rest.nodes if not node.serves]
+    if _stays_on_timelock(service) and down and all(sides_now(service)[name] == goal_of(service) for name in absent):
+        # No node that serves is stopped while another one is missing.
+        course = course_of(rest)
+        stop = tuple(name for name in course.stop if name in down)
+        return rest, replace(course, stop=stop, turns=(down,), left_out=absent)
+    goes_on = service.record.unfinished and not check_no_other_procedure(service)
+    if goes_on and service.request.direction in (MIGRATE, REVERSE, RENAME):
         course, sides = course_of(rest), sides_now(service)
         goes_forward = course.todo in MOVES and not service.request.puts_back
         if goes_forward and _can_go_on(service, rest, {**absent, **course.left_out}):
@@ -121,7 +148,21 @@ def without_absent(service: Service, course_of: Callable[[Service], Course]) -> 
         held = tuple(node.name for node in rest.nodes if node.mode == HELD)
         if course.todo in MOVES and held and _can_go_back(rest, sides):
             return rest, replace(course, stop=held, watched=(), turns=(), left_out=absent, only_back=True)
-    return service, course_of(service)
+    return service, whole
+
+
+def _unfit(service: Service, course: Course) -> dict[str, Refusal]:
+    """The nodes that are down and need no new proof, and that the plan would refuse for a cause of their own."""
+    proved = service.names if _stays_on_timelock(service) else accounted_for(service)
+    found = {}
+    for node in service.nodes:
+        is_down = node.is_held_and_down if node.hold else node.is_down and not node.running
+        if node.name in proved and is_down:
+            alone = replace(service, nodes=(node,))
+            findings = (*check_nodes_ready(alone, course, True), *check_nodes_reach_timelock(alone, course))
+            if refusal := next((one for one in findings if isinstance(one, Refusal)), None):
+                found[node.name] = refusal
+    return found
 
 
 def _can_go_on(service: Service, rest: Service, left_out: Mapping[str, Refusal]) -> bool:

@@ -13,7 +13,7 @@ from ..planning.course import NEW_LIST
 from ..refusal import Refusal
 from ..run.operation import Result
 from ..timelock.servers import in_order
-from .checks.migration import proofs_of_nodes, require_one_cluster, require_timelock_above
+from .checks.migration import proofs_of_nodes, require_one_cluster, require_succeeded, require_timelock_above
 from .coordinator import Coordinator, ask_timelock, release, update_record
 from .given import Given
 from .results import Intent, Released, Turn
@@ -47,7 +47,10 @@ def turn(caller: Coordinator, given: Given) -> Turn:
 
 def require_all_back(caller: Coordinator, given: Given) -> None:
     """Refuse unless every node has had its turn, and all serve now."""
-    _require_serving(given, _states_after(caller, given, given.plan.turns))
+    plan = given.plan
+    _require_serving(given, _states_after(caller, given, plan.turns))
+    with caller.as_part_of("node_by_node"):
+        require_succeeded(plan.absent, [plan.nodes_left_out[node] for node in plan.absent])
 
 
 def list_report(caller: Coordinator, given: Given) -> Released:
@@ -66,8 +69,9 @@ def _states_after(caller: Coordinator, given: Given, turns: Sequence[Sequence[st
         for node in chain.from_iterable(turns):
             parts = ([given.stopped] if node in given.plan.nodes_to_stop else []) + after_stop
             proofs_of_nodes([node] * len(parts), [part[nodes.index(node)] for part in parts])
-        proofs_of_nodes(nodes, given.sights)
-    return dict(zip(nodes, given.sights))
+        sights = {node: sight for node, sight in zip(nodes, given.sights) if node not in given.plan.absent}
+        proofs_of_nodes(list(sights), list(sights.values()))
+    return sights
 
 
 def _require_serving(given: Given, sights: Mapping[str, Result]) -> None:

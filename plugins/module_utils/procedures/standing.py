@@ -25,10 +25,12 @@ _OF_ITS_OWN = (None, NOT_WRITABLE)
 """The codes of failures that concern one node's host or disk, and say nothing against its hold. None is no answer."""
 
 _OF_ITS_FILES = ("config-changed", "config-missing")
-"""These codes mean that a held node's staged or kept file is damaged."""
+"""Behind a hold that is still in place, these codes mean that a staged or kept file is damaged."""
 
 _DOES_NOT_SERVE = "node-unhealthy"
 """The code of a node that has its new file, and no old process. After any other failure nobody knows what runs."""
+
+_OUTLIVES_ITS_STOP = "node-still-running"
 
 
 def was_told(result: Result) -> bool:
@@ -41,9 +43,19 @@ def dropped(given: Given) -> dict[str, Result]:
     plan = given.plan
     found = {node: plan.nodes_left_out[node] for node in plan.absent}
     for node, result in (*given.by_node(given.staged).items(), *given.by_node(given.stopped).items()):
-        if node in plan.accounted_for and went_wrong(result) and result.get("code") in _OF_ITS_OWN:
+        is_at_goal = _is_at_goal(given, node)
+        harmless = (*_OF_ITS_OWN, _OUTLIVES_ITS_STOP) if is_at_goal else _OF_ITS_OWN
+        if (is_at_goal or node in plan.accounted_for) and went_wrong(result) and result.get("code") in harmless:
             found.setdefault(node, result)
     return found
+
+
+def _is_at_goal(given: Given, node: str) -> bool:
+    """Whether ``node`` was proved gone and then given its new file, by this run or by the unfinished one."""
+    start = given.by_node(given.started)[node]
+    if was_told(start):
+        return "switched" in start and start.get("code") in (NOT_WRITABLE, _DOES_NOT_SERVE)
+    return node in given.plan.accounted_for and given.plan.sides.get(node) == given.known.goal
 
 
 def out_of_hand(given: Given) -> list[str]:
@@ -95,7 +107,8 @@ def sides_so_far(given: Given) -> dict[str, str]:
     for results in (given.configured, given.started):
         for node, result in given.by_node(results).items():
             if was_told(result):
-                harmless = (*_OF_ITS_OWN, _DOES_NOT_SERVE, *(_OF_ITS_FILES if sides[node] == HELD else ()))
+                is_held = sides[node] == HELD and result.get("held")
+                harmless = (*_OF_ITS_OWN, _DOES_NOT_SERVE, *(_OF_ITS_FILES if is_held else ()))
                 sides[node] = UNKNOWN if went_wrong(result) and result.get("code") not in harmless else goal
     return sides
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import random
+import shutil
 import subprocess
 import threading
 
@@ -125,6 +126,55 @@ def test_a_held_node_that_is_lost_after_a_run_was_killed_stays_held_until_it_is_
         else:
             start_alone(services, run, bad)
         (services.assert_as_before if playbook == "reverse.yml" else services.assert_migrated)()
+
+
+@long
+@mounts
+def test_a_node_that_was_to_migrate_itself_and_cannot_be_held_again_keeps_no_other_down(lab, tmp_path):
+    with with_own_disk(lab, tmp_path, 0) as (services, bad):
+        services.set(timelock_migration="automated")
+        with services.paused("begin-own_migration") as run:
+            failed_starts.lose_disk(bad)
+        assert_costs_one_node(services, run, bad, "timelock")
+        failed_starts.mend(bad)
+        remount(bad, "rw")
+        start_alone(services, run, bad)
+        services.assert_migrated()
+
+
+@long
+@pytest.mark.parametrize("position", [0, 2])
+def test_resume_starts_a_migrated_service_that_is_down_without_a_host_that_has_not_come_back(lab, tmp_path, position):
+    with fleet(lab, tmp_path, 3, rate=2) as services:
+        bad, lost = services.nodes[position], tmp_path / "lost"
+        write(services, bad, behind_ssh(lost))
+        services.migrate()
+        for node in services.nodes:
+            node.stop()
+        lost.touch()
+        run = services.play("resume.yml")
+        assert_costs_one_node(services, run, bad, "timelock")
+        assert f"Its store is migrated, and one node is missing: {bad.name}" in run.output
+        lost.unlink()
+        start_alone(services, run, bad)
+        services.assert_migrated()
+
+
+@long
+def test_a_held_node_that_has_lost_its_trust_store_keeps_no_other_down_after_a_run_was_killed(lab, tmp_path):
+    with fleet(lab, tmp_path, 3, rate=2) as services:
+        bad = random.choice(services.nodes)
+        for node in services.nodes:
+            shutil.copy(lab.layout.trust_store, node.unit / "trust.pem")
+        own = {"timelock_client_ssl": {"trustStorePath": "trust.pem"}}
+        services.write(lambda everything: everything["children"]["atlasdb_services"]["vars"].update(own))
+        kill_at(services, "migrate.yml", "begin-read_back")
+        (bad.unit / "trust.pem").unlink()
+        run = services.play("resume.yml")
+        assert_costs_one_node(services, run, bad, "timelock")
+        shutil.copy(lab.layout.trust_store, bad.unit / "trust.pem")
+        start_alone(services, run, bad)
+        services.assert_migrated()
 
 
 @long

@@ -73,8 +73,14 @@ def test_a_link_that_a_deployment_moves_keeps_the_node_from_its_stop_and_is_name
     point(host.config.parent)
     done(host.offline(**through))
     point(new)
-    assert "hold has stayed behind" in refused(host.online("timelock", **through), "config-changed")["found"]
+    moved = refused(host.online("timelock", **through), "config-changed")
+    assert "hold has stayed behind" in moved["found"] and not moved.get("held")
     point(host.config.parent)
+    (staged,) = host.config.parent.glob(f".{host.config.name}.timelock-staged")
+    whole = staged.read_bytes()
+    staged.write_text("damaged")
+    assert refused(host.online("timelock", **through), "config-changed")["held"]
+    staged.write_bytes(whole)
     assert done(host.online("timelock", **through))["started"]
 
 

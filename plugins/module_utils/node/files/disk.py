@@ -147,7 +147,15 @@ def read(path: str, most: int = -1) -> bytes | None:
         do = "See that atlasdb_config_path and atlasdb_runtime_config_path name the service's configuration files."
         raise Refusal("config-invalid", f"{path} is not read: {error.strerror}.", do) from None
     except OSError as error:
-        raise Refusal("config-missing", f"{path} cannot be read: {error.strerror}.") from error
+        raise not_readable(path, error) from error
+
+
+def not_readable(path: str, error: OSError) -> Refusal:
+    """The Refusal for a failed read. A broken disk has the code of one that cannot be written to."""
+    found = f"{path} cannot be read: {error.strerror}."
+    if error.errno == errno.EIO:
+        return Refusal("config-not-writable", found, _REMEDIES[errno.EIO])
+    return Refusal("config-missing", found)
 
 
 def peek(path: str, most: int = -1) -> str:

@@ -44,7 +44,7 @@ def require_plain(path: str) -> None:
     try:
         found = os.lstat(path)
     except OSError as error:
-        raise Refusal("config-missing", f"{path} cannot be read: {error.strerror}.") from error
+        raise disk.not_readable(path, error) from error
     if stat.S_ISLNK(found.st_mode):
         raise Refusal("hold-impossible", f"{path} is a symbolic link to {os.readlink(path)}.")
     if not stat.S_ISREG(found.st_mode):

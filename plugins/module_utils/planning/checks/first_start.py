@@ -16,7 +16,7 @@ from ..nodes import HELD, TIMELOCK, Node
 def has_served(service: Service) -> bool:
     """Whether a node is known to have served on TimeLock since the bound was last used."""
     written = [one["number"] for one in service.store.get("corroboration") or []]
-    if has_ended(service) or any(_is_above_bound(service, number) for number in written):
+    if service.began_on_timelock or has_ended(service) or any(_is_above_bound(service, one) for one in written):
         return True
     return any(node.mode == TIMELOCK and node.serves and _is_connected(service, node) for node in service.read)
 

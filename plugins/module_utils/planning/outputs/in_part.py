@@ -9,12 +9,17 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from ...bound import INVALIDATED
-from ..course import MIGRATE, RENAME, REVERSE
+from ..course import MIGRATE, RENAME, REVERSE, START
 from ..grouping import abbreviate_names
 from ..node_state import SERVING, states_of
 from ..service_plan import ServicePlan
 
-_STORE_IS = {MIGRATE: "Its store is migrated", REVERSE: "Its store is rolled back", RENAME: "Its namespace is renamed"}
+_STORE_IS = {
+    MIGRATE: "Its store is migrated",
+    START: "Its store is migrated",
+    REVERSE: "Its store is rolled back",
+    RENAME: "Its namespace is renamed",
+}
 
 
 def missing_nodes(now: ServicePlan, reasons: Mapping[str, str]) -> dict[str, str]:
@@ -46,4 +51,4 @@ def _has_arrived(planned: ServicePlan, now: ServicePlan, node: str) -> bool:
     if planned.todo == RENAME:
         is_renamed = node in now.renamed if now.resuming else now.namespace == planned.namespace
         return on_timelock and is_renamed
-    return planned.todo == MIGRATE and now.store == INVALIDATED and on_timelock
+    return planned.todo in (MIGRATE, START) and now.store == INVALIDATED and on_timelock

@@ -78,6 +78,9 @@ def require_succeeded(nodes: Sequence[str], results: Sequence[Result]) -> None:
             raise failure
 
 
+_AFTER_ITS_NAME = (": ", " cannot be ", " could not be ", " would not start")
+
+
 def why_failed(node: str, result: Result) -> Refusal | None:
     """Why a task has not succeeded on ``node``, in words that name it; None if it has."""
     if not result or result.get("skipped"):
@@ -90,7 +93,7 @@ def why_failed(node: str, result: Result) -> Refusal | None:
         return None
     if result.get("code") not in CODES:
         return Refusal("node-lost", f"{node} failed: {said}.", advice_for(result))
-    is_named = result["found"].startswith((f"{node}: ", f"{node} cannot be ", f"{node} could not be "))
+    is_named = result["found"].startswith(tuple(f"{node}{then}" for then in _AFTER_ITS_NAME))
     return Refusal(result["code"], result["found"] if is_named else f"{node}: {result['found']}", result["do"])
 
 

@@ -94,6 +94,8 @@ def leave(caller: Coordinator, given: Given) -> Left:
     left.turns_back, left.nodes_down = chosen.turns_back, _nodes_down(given, state)
     try:
         if known.direction == NEW_LIST:
+            if given.plan.absent and state == PUT_BACK:
+                left.words = f"no node that served was stopped, since {', '.join(given.plan.absent)} is missing"
             if state == PUT_BACK:
                 release(caller, known, {})
         elif state == HALF_RENAMED and not chosen.turns_back and _all_are_switched(given):

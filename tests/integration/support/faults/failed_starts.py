@@ -48,6 +48,11 @@ def break_start(node: Node) -> None:
     _before_start(node, "no-such-java || exit")
 
 
+def lose_disk(node: Node) -> None:
+    """Its start fails, and the disk of its configuration, which must be its own, is read-only from then on."""
+    _before_start(node, f"mount -o remount,bind,ro {node.config_path.parent}; exit 1")
+
+
 def die(node: Node) -> None:
     """It ends, with CAUSE in its log."""
     node.kill()

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.client_ssl import FAILS
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
@@ -15,6 +16,7 @@ HELD, OLD, ORDERS, SHOP = "held", "embedded", "timelock:orders", "timelock:shop"
 ACTIVE, INVALIDATED = fleets.store, fleets.invalidated
 REVERSE, RENAME = {"direction": "reverse"}, {"direction": "rename", "rename_to": "shop"}
 RENAMING = {**RENAME, "renamed_from": "orders"}
+REPAIR, NEW_LIST, MIGRATED = {"repair": True}, {"direction": "new list"}, {"unfinished": False, "holder": None}
 ON, BACK, REFUSED = "goes on", "puts the others back", "is refused"
 
 
@@ -70,6 +72,14 @@ EMBEDDED_HELD, TIMELOCK_HELD = ("held", "held", "lost"), ("held timelock", "held
         (("leader", "leader", "lost"), ACTIVE, noted(OLD, OLD, OLD), None, REFUSED),
         (("leader", "leader", "lost"), ACTIVE, {**noted(OLD, OLD, HELD), "unfinished": False}, None, REFUSED),
         (EMBEDDED_HELD, ACTIVE, noted(HELD, HELD, HELD), {"rehearsal": "whole"}, BACK),
+        # A repair
+        (EMBEDDED_HELD, INVALIDATED, {"repair": "rest", **noted(ORDERS, ORDERS, ORDERS, open=ORDERS)}, REPAIR, ON),
+        (EMBEDDED_HELD, INVALIDATED, {"repair": "rest", **noted(HELD, HELD, HELD)}, REPAIR, REFUSED),
+        # A migrated service
+        (("timelock down seen", "timelock down seen", "lost"), INVALIDATED, MIGRATED, NEW_LIST, ON),
+        (("held timelock", "timelock", "lost"), INVALIDATED, MIGRATED, NEW_LIST, ON),
+        (("timelock", "timelock", "lost"), INVALIDATED, MIGRATED, NEW_LIST, REFUSED),
+        (("leader down seen", "leader down seen", "lost"), ACTIVE, MIGRATED, NEW_LIST, REFUSED),
         # A rollback
         (EMBEDDED_HELD, INVALIDATED, noted(ORDERS, ORDERS, HELD), REVERSE, ON),
         (EMBEDDED_HELD, INVALIDATED, noted(HELD, HELD, ORDERS), REVERSE, REFUSED),
@@ -98,6 +108,38 @@ def test_so_it_does_for_one_that_cannot_be_written_to_unless_its_hold_is_seen_to
         looks[2]["probe"]["hold_intact"] = is_intact
 
     assert course_of(plan(("held",) * 3, INVALIDATED, noted(HELD, HELD, HELD), change=make_read_only)) == course
+
+
+def lose_route(look):
+    no_route = {"weight": FAILS, "code": "timelock-unreachable", "found": "no route", "do": "Open it."}
+    servers = dict.fromkeys(fleets.SERVERS, no_route)
+    look["reach"] = {"findings": [], "unchecked": None, "detours": [], "servers": servers}
+
+
+def lose_trust_store(look):
+    look["problems"] = [{"code": "config-tls-missing", "found": "There is no trust store."}]
+
+
+@pytest.mark.parametrize("fault", [lose_route, lose_trust_store])
+@pytest.mark.parametrize(
+    ("state", "record", "asked"), [("held", noted(HELD, HELD, HELD), None), ("timelock down seen", MIGRATED, NEW_LIST)]
+)
+def test_a_node_that_is_down_and_would_not_start_keeps_no_other_down_unless_all_are_so(fault, state, record, asked):
+    assert course_of(plan((state,) * 3, INVALIDATED, record, asked, lambda looks: fault(looks[2]))) == ON
+    assert plan((state,) * 3, INVALIDATED, record, asked, lambda looks: [*map(fault, looks)])["todo"] == "refused"
+
+
+def test_no_node_that_serves_gets_a_new_list_while_another_one_is_lost():
+    def with_old_list(looks):
+        for look in looks[:2]:
+            look["config"]["timelock"] = {"servers": fleets.SERVERS[:1]}
+
+    planned = plan(("timelock", "timelock down seen", "lost"), INVALIDATED, MIGRATED, NEW_LIST, with_old_list)
+    assert (planned["nodes_to_stop"], planned["turns"]) == (NAMES[1:2], [NAMES[1:2]]), planned["refusals"]
+
+
+def test_a_run_that_goes_on_by_ts_alone_has_the_side_of_a_lost_node_to_write_down_for_the_next():
+    assert plan(EMBEDDED_HELD, INVALIDATED, noted(HELD, HELD, HELD, timeline=0))["sides"]["orders-3"] == ORDERS
 
 
 @pytest.mark.parametrize(

@@ -13,7 +13,11 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.failure.decision import decide
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.given import Given
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.results import Raised
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.standing import sides_to_record
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.standing import (
+    dropped,
+    sides_to_record,
+    starts_at_goal,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
 NODES = ["a", "b"]
@@ -88,3 +92,32 @@ def test_a_run_does_not_rely_on_sides_that_the_run_before_has_changed_since_the_
     with pytest.raises(Refusal) as refused:
         prepare.prepare(Mock(), given("reverse", plan, lock={"epoch": 2, "document": now}))
     assert refused.value.code == "plan-stale"
+
+
+def failed(code, **more):
+    return {**Refusal(code, "It has failed.").result(), "failed": True, **more}
+
+
+@pytest.mark.parametrize(("told", "now"), [({"held": True}, ["b"]), ({"held": False}, []), ({}, [])])
+def test_a_node_whose_files_have_changed_lets_the_others_start_only_while_its_hold_is_in_place(told, now):
+    assert starts_at_goal(given("rename", RENAMING, started=[failed("config-changed", **told), {}])).now == now
+
+
+@pytest.mark.parametrize("code", ["node-still-running", "config-not-writable"])
+@pytest.mark.parametrize(
+    ("plan", "start", "is_dropped"),
+    [
+        ({}, failed("node-unhealthy", switched=True), True),
+        ({"accounted_for": NODES, "sides": {"a": ORDERS}}, {}, True),
+        ({}, LOST, False),
+        ({}, failed("config-rewritten", switched=True), False),
+        ({"sides": {"a": ORDERS}}, {}, False),
+    ],
+)
+def test_a_node_that_cannot_be_stopped_again_is_done_without_if_it_has_its_new_file(code, plan, start, is_dropped):
+    assert ("a" in dropped(given("migrate", plan, stopped=[failed(code), GONE], started=[start, {}]))) == is_dropped
+
+
+def test_a_process_of_a_node_that_is_held_on_record_is_never_done_without():
+    plan = {"accounted_for": NODES, "sides": {"a": HELD}}
+    assert not dropped(given("migrate", plan, stopped=[failed("node-still-running"), GONE]))

@@ -4,7 +4,9 @@
 
 from __future__ import annotations
 
+import errno
 import os
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files import disk
@@ -26,3 +28,11 @@ def test_what_took_the_place_of_a_file_when_it_is_opened_is_refused_and_not_wait
     monkeypatch.setattr(os, "open", open_another)
     with pytest.raises(Refusal, match="is not a regular file"):
         disk.read(str(path))
+
+
+@pytest.mark.parametrize(("number", "code"), [(errno.EIO, "config-not-writable"), (errno.EACCES, "config-missing")])
+def test_a_broken_disk_is_a_fault_of_the_node_and_no_missing_file(monkeypatch, number, code):
+    monkeypatch.setattr(disk.sizes, "opened", Mock(side_effect=OSError(number, os.strerror(number))))
+    with pytest.raises(Refusal) as refused:
+        disk.read("/etc/orders.yml")
+    assert refused.value.code == code
