@@ -14,17 +14,17 @@ class Part(NamedTuple):
 
     about: str
     minutes: int
-    is_one_file: bool = False
-    """Whether its tests stand in one file, and must be dealt out singly to use all processors."""
+    is_dealt_singly: bool = False
+    """Whether most of its time is spent in one file, whose tests must be dealt out singly to use all processors."""
 
 
 PARTS = {
     "faults": Part("rarer faults and refusals of each procedure, on PostgreSQL", 52),
-    "draws": Part("a procedure, a fault and a moment, drawn two hundred times", 73, is_one_file=True),
-    "kills": Part("a run killed at each effect of each procedure", 30),
+    "draws": Part("a procedure, a fault and a moment, drawn two hundred times", 73, is_dealt_singly=True),
+    "kills": Part("a run killed at each effect of each procedure", 30, is_dealt_singly=True),
     "cassandra": Part("the procedures on Cassandra, its clusters and its other versions", 22),
     "hosts": Part("every service manager, faults of booted hosts, TimeLock's servers", 45),
     "kubernetes": Part("a real cluster: 40 drawn shapes, other writers, Helm, faults, kills and refusals", 50),
     "lab": Part("the lab itself: its nodes, stores, hosts and simulator", 5),
-    "pairs": Part("each pair of the options that change the course of a run", 18, is_one_file=True),
+    "pairs": Part("each pair of the options that change the course of a run", 18, is_dealt_singly=True),
 }

@@ -86,7 +86,7 @@ def integration(log: Log) -> None:
 
 def long(part: str, log: Log) -> None:
     """The integration tests that are marked as of this part, which all other checks leave out."""
-    singly = ["--dist=load"] if PARTS[part].is_one_file else []
+    singly = ["--dist=load"] if PARTS[part].is_dealt_singly else []
     _pytest(log, f"long-{part}", [INTEGRATION], 4, f"--long={part}", *singly)
 
 
