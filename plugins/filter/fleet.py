@@ -45,7 +45,13 @@ from ..module_utils.run import journal
 from ..module_utils.server import configuration
 from ..plugin_utils.inventory.options import refuse_options, unread
 from ..plugin_utils.inventory.task_variables import as_seen_here
-from ..plugin_utils.output.command_line import command_for, noting_options_to_add, to_type, with_options_to_add
+from ..plugin_utils.output.command_line import (
+    command_for,
+    noting_options_to_add,
+    to_type,
+    with_options_to_add,
+    with_plan_file,
+)
 from ..plugin_utils.output.maker import made_by, now
 
 SERVICE_VARIABLES = (
@@ -363,7 +369,7 @@ def run_verdict(plan: RunPlan, hostvars, journal_path, check_mode, playbook="mig
     with contextlib.suppress(OSError):
         lines = journal.read(journal_path)
     times = ends_of(journal.by_service(lines), plan["services"], os.path.dirname(journal_path))
-    terminal = verdict.Terminal(playbook, command_for, to_type)
+    terminal = verdict.Terminal(with_plan_file(playbook), command_for, to_type)
     told = verdict.verdict(plan, voices, times, check_mode, _reading(plan, hostvars), terminal)
     return {**told, "lines": with_options_to_add(told["lines"])}
 
@@ -436,7 +442,7 @@ class FilterModule:
             "handover_steps": steps_for_role,
             "service_ways": procedures_by_service,
             "called_as": playbook_of_run,
-            "plan_lines": partial(plan_lines, to_type=to_type),
+            "plan_lines": partial(plan_lines, to_type=lambda do, purpose: to_type(with_plan_file(do), purpose)),
             "run_verdict": run_verdict,
             "last_reading": last_reading,
             "fleet_status": fleet_status,

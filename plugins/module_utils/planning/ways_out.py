@@ -72,8 +72,10 @@ def _to_resume(service: Service, highest_issued: str | None) -> Choice | None:
 
 
 def _to_abort(service: Service, highest_issued: str | None) -> Choice | None:
-    """A rollback or a rename back that cannot be undone is finished, since only that brings the service up."""
+    """A run that cannot be undone is finished, since only that brings the service up."""
     record = service.record
+    if _takes_nodes_along(service):
+        return _to_resume(service, highest_issued)
     if record.began == MIGRATE:
         return Choice(puts_back=True) if service.state == ACTIVE else _rollback(service, highest_issued)
     if record.began == REVERSE:
@@ -89,6 +91,11 @@ def _to_abort(service: Service, highest_issued: str | None) -> Choice | None:
     # A node that has its new file has no kept one to be given back.
     is_switched_and_down = any(node.mode != HELD and not node.serves for node in service.nodes)
     return START_NODES if is_switched_and_down else Choice(NEW_LIST, puts_back=True)
+
+
+def _takes_nodes_along(service: Service) -> bool:
+    """Whether the unfinished run brings further nodes to a service that an earlier one has migrated."""
+    return service.record.began == MIGRATE and service.invalidated and has_ended(service)
 
 
 def _rollback(service: Service, highest_issued: str | None) -> Choice:
@@ -149,6 +156,8 @@ def _list_begun(service: Service) -> list[str] | None:
 
 def note_on_choice(way_out: str, service: Service, choice: Choice | None) -> list[str]:
     """What an operator may not expect of the ``choice``."""
+    if choice is None and (begun := _list_begun(service)):
+        return [f"a run began to bring the list {', '.join(begun)}. With that in timelock_server_urls it is resumed"]
     if choice is None:
         said = f"no run of it is unfinished, so there is nothing to {way_out}"
         return [f"{said}. It is on TimeLock: reverse.yml rolls it back" if way_out == ABORT and service.done else said]
@@ -156,4 +165,6 @@ def note_on_choice(way_out: str, service: Service, choice: Choice | None) -> lis
         return ["nodes that have another list of servers keep it: server_list.yml brings the inventory's list to all"]
     if way_out == ABORT and choice.direction == service.record.began == REVERSE and not choice.puts_back:
         return ["its rollback cannot be undone, and is finished: migrate.yml takes it to TimeLock afterwards"]
+    if way_out == ABORT and _takes_nodes_along(service):
+        return ["it was on TimeLock before its unfinished run, so that run is finished: reverse.yml rolls it back"]
     return []

@@ -79,6 +79,13 @@ def to_type(playbook: str, purpose: str) -> list[str]:
     return [f"{purpose}, type{f' this, and add {missing}' if command and missing else ''}:", command or playbook]
 
 
+def with_plan_file(do: str) -> str:
+    """``do``, with the call's plan file if it is a migration. That is for one which no run has begun to carry out."""
+    named = [(_variables_in(given) or {}).get(_PLAN_FILE) for given in context.CLIARGS.get("extra_vars") or () if given]
+    path = next((path for path in reversed(named) if path is not None), None)
+    return f"{do} -e {shlex.quote(_assignment(_PLAN_FILE, path))}" if path and do == "migrate.yml" else do
+
+
 def with_options_to_add(lines: list[str]) -> list[str]:
     """The ``lines``, and one more if they have commands that lack options."""
     missing = any("ansible-playbook " in line for line in lines) and options_to_add(context.CLIARGS)
@@ -133,14 +140,15 @@ def command_on(host: str, command: str) -> str:
 
 def _inventories(called: Mapping[str, Any]) -> list[str]:
     named = list(called.get("inventory") or ())
-    return [] if named == _as_configured() else [word for one in named for word in _with_value("-i", _short(one))]
+    is_implied = named == [str(path) for path in _configured("DEFAULT_HOST_LIST") or ()]
+    return [] if is_implied else [word for one in named for word in _with_value("-i", _short(one))]
 
 
 def _options(called: Mapping[str, Any], table: Mapping[str, tuple[str, str | None]]) -> _Options:
     found = _Options([], [])
     for key, (option, setting) in table.items():
         given = called.get(key)
-        if not given or (setting and given == getattr(constants, setting)):
+        if not given or (setting and given == _configured(setting)):
             continue
         if key == "module_path":
             given = os.pathsep.join(given)
@@ -177,11 +185,14 @@ def _extra_variables(called: Mapping[str, Any], without: tuple[str, ...]) -> _Op
             if name in without:
                 continue
             if is_public_variable(name, value):
-                is_bare = isinstance(value, str) and _BARE.fullmatch(value)
-                found.words.extend(["-e", f"{name}={value}" if is_bare else json.dumps({name: value})])
+                found.words.extend(["-e", _assignment(name, value)])
             else:
                 found.to_add.append(f"-e {name}")
     return found
+
+
+def _assignment(name: str, value: object) -> str:
+    return f"{name}={value}" if isinstance(value, str) and _BARE.fullmatch(value) else json.dumps({name: value})
 
 
 def _variables_in(given: str) -> Mapping[str, Any] | None:
@@ -194,9 +205,10 @@ def _variables_in(given: str) -> Mapping[str, Any] | None:
     return variables if is_whole and all(str(name).isidentifier() for name in variables) else None
 
 
-def _as_configured() -> list[str]:
-    """Ansible's default inventories."""
-    return [str(path) for path in constants.DEFAULT_HOST_LIST or ()]
+def _configured(setting: str) -> Any:
+    """Ansible's ``setting``; None if it is from the environment, which may have been that of this call alone."""
+    _value, origin = constants.config.get_config_value_and_origin(setting)
+    return None if str(origin).startswith("env") else getattr(constants, setting)
 
 
 def _short(path: str) -> str:

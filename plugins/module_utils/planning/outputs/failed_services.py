@@ -25,6 +25,7 @@ LINES = 21
 """A terminal has 24 lines, of which the report's path and the prompt need some."""
 
 _REASONS = 2
+_TO_FINISH = "To finish the run after all"
 
 _COMMANDS = 6
 """Only nodes that are started by hand, each in its own way, have more. status.yml lists them all."""
@@ -78,6 +79,10 @@ class Failed(NamedTuple):
             first, typed = None, [Instruction("When that is fixed", own_playbook)]
         else:
             typed = instructions(status, after_failure=bool(failures))
+        # The record does not know of an abort that has not begun, and would have the run finished.
+        if own_playbook and own_playbook.startswith(ABORT) and typed[0].do.startswith(RESUME):
+            instead = [one for one in typed[1:] if one.do != own_playbook] or [typed[0]._replace(purpose=_TO_FINISH)]
+            first, typed = None, [Instruction("When that is fixed", own_playbook), *instead]
         first = None if status["start"] else first
         if first and first["code"] not in [one["code"] for one in failures] and first["found"] not in said:
             details.append(f"In the way ({first['code']}): {shortened(first['found'])}")

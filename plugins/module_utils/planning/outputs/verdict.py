@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Mapping, NamedTuple, Optional
 
 from ...bound import ACTIVE
-from ...printable import printable
+from ...printable import limit_to, printable
 from ...refusal import Refusal
 from ..course import (
     GO_BACK,
@@ -30,13 +30,15 @@ from ..course import (
     START,
     WAS_PUT_BACK,
 )
+from ..next_command import MIGRATE_ALL
 from ..node_state import UNKNOWN, availability, states_of
 from ..service_plan import PlanResult, RunPlan, ServicePlan, service_plans
+from ..ways_out import ABORT
 from .conditions import describe_service, shortened
 from .downtime import downtime
-from .failed_services import Failed, ToType, commands_of, last_screen, lines_of, plain_command_lines
+from .failed_services import Failed, ToType, after_interruption, commands_of, last_screen, lines_of, plain_command_lines
 from .in_part import arrived_in_part, missing_nodes
-from .status import STATUS, CommandFor, Instruction, no_command, status_of, trouble
+from .status import STATUS, CommandFor, no_command, status_of, trouble
 from .steadiness import check_stayed_up, seconds_watched
 
 NOT_BEGUN = "not begun"
@@ -144,6 +146,7 @@ def verdict(
         else:
             now = None if outcome(service, voices[name]) in (FAILED, *_done(service)) else service
         ends[name] = {**end, **_as_read(now), **_in_part(service, voices[name], end, now)}
+        now = now and _without_unasked_migration(service, now, terminal.playbook)
         lines += _lines(service, ends[name], now, terminal.command_for)
         if end["outcome"] not in _GOOD:
             failed.append(_failed(plan, service, ends[name], voices[name], now, terminal.playbook))
@@ -157,6 +160,14 @@ def verdict(
         "failures": {one.service: lines_of(one, terminal.to_type) for one in failed},
         "last_screen": last_screen(failed, terminal.to_type),
     }
+
+
+def _without_unasked_migration(service: ServicePlan, now: ServicePlan, playbook: str) -> ServicePlan:
+    """The planner's next step for an embedded service is to migrate the fleet. Only that ``playbook`` asks for it."""
+    if playbook.startswith(MIGRATE_ALL) or not now.next or now.next["do"] != MIGRATE_ALL:
+        return now
+    do = f"{MIGRATE_ALL} {limit_to([now.limit])}" if service.todo == MIGRATE else STATUS
+    return now._replace(next={**now.next, "do": do})
 
 
 def _done(service: ServicePlan) -> tuple:
@@ -232,7 +243,9 @@ def _told(failure: Mapping) -> dict:
     return {"code": failure["code"], "msg": failure["msg"], "found": found, "do": failure.get("do") or ""}
 
 
-_NOT_FOR_THIS_SERVICE = ("reverse-not-migrated", "rename-not-migrated", "reverse-multi-node", "rehearsal-needs-outage")
+_NOT_FOR_THIS_SERVICE = (
+    "reverse-not-migrated", "rename-not-migrated", "rename-unfinished", "reverse-multi-node", "rehearsal-needs-outage",
+)  # fmt: skip
 """The codes with which a playbook refuses a service however often it is run."""
 
 
@@ -266,11 +279,9 @@ def _failed(
     again = None if any(one["code"] in _NOT_FOR_THIS_SERVICE for one in causes) else playbook
     was_touched = bool((voice.get("timelock_intent") or {}).get("document"))
     needs = service.rollback_needs if (voice.get("timelock_restored") or {}).get("bound") else []
-    failed = Failed.of(service.service, result, causes, needs, now, None if was_touched else again, end["missing"])
-    # After a rehearsal or a rollback, the planner's next step is a migration. Nobody has asked for one.
-    if has_arrived and service.todo != MIGRATE and failed.instructions[0].do.startswith("migrate.yml"):
-        return failed._replace(instructions=[Instruction("When that is fixed", STATUS)])
-    return failed
+    if again == f"{ABORT}.yml":
+        again = after_interruption([service], again)[0].do
+    return Failed.of(service.service, result, causes, needs, now, None if was_touched else again, end["missing"])
 
 
 _LOST = (
@@ -380,7 +391,7 @@ def _lines(service: ServicePlan, end: dict, now: ServicePlan | None, command_for
             f"{name}: its nodes were watched for only {end['watched_seconds']} s. status.yml reads them again."
         )
     if now and end["outcome"] in _GOOD and state != "up":
-        lines += [f"{name}: {line}" for line in trouble(now, end["now"], command_for)]
+        lines += [f"{name}: {line}" for line in trouble(now, status_of(now), command_for)]
     if end["accepted_unproven"]:
         lines.append(f"{name}: accepted unproven: {end['accepted_unproven']}")
     return [printable(line) for line in lines]

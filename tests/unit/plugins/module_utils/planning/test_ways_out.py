@@ -10,10 +10,12 @@ import itertools
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.course import MOVES
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.verdict import Terminal, verdict
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.ways_out import Choice
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.test_next_command import (
+    ABORT,
     ALL_HELD,
     AWAY,
     DEAD,
@@ -24,6 +26,7 @@ from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planni
     PUT_BACK,
     RENAMING,
     RENAMING_BACK,
+    RESUME,
     SERVING,
     THERE,
     codes,
@@ -59,6 +62,7 @@ STATES = {
     "a node was on the TimeLock that is away": (
         ((DEAD[0], *HELD[1:]), INVALIDATED, ALL_HELD, AWAY), "refused", "refused",
     ),
+    "taking a node to a migrated service": (((*SERVING[1:], "held"), INVALIDATED, HAS_ENDED), "migrate", "migrate"),
     "repairing": ((HELD, INVALIDATED, {"repair": "rest"}), "migrate", "reverse"),
     "held for a rollback": ((HELD_ON_TIMELOCK, INVALIDATED, REVERSING), "reverse", "put back"),
     "rolling back a migration that did not end": (
@@ -186,3 +190,33 @@ def test_no_command_is_named_while_the_run_that_has_the_lock_is_seen_to_live(sta
     assert [status(True)[key] for key in ("do", "then", "otherwise")] == ["see operator-locked", None, None]
     # A run on another machine may have died, and the refusal says what to add to the command then.
     assert status(False)["do"] == "see operator-locked" and status(False)["then"].startswith("resume.yml")
+
+
+def ending(way_out, planned):
+    run = {"run_id": "r", "services": {"orders": planned}, "left_out": [], "refusals": []}
+    return verdict(run, {"orders": {}}, {}, False, None, Terminal(f"{way_out}.yml"))
+
+
+@pytest.mark.parametrize("store", [ACTIVE, INVALIDATED])
+def test_an_abort_that_is_refused_is_not_told_to_finish_the_run(store):
+    planned = plan(HELD, store, {}, way_out="abort", holder_gone=lambda holder: False)
+    typed = [line.strip() for line in ending("abort", planned)["last_screen"] if line.startswith("    ")]
+    assert (codes(planned), typed) == (["operator-locked"], [ABORT, RESUME])
+
+
+@pytest.mark.parametrize("way_out", ["resume", "abort"])
+def test_a_service_that_is_left_alone_with_a_sick_node_is_not_told_to_migrate(way_out):
+    planned = plan((*EMBEDDED[1:], "leader sick"), ACTIVE, None, fleets.TIMELOCK, way_out=way_out)
+    assert ending(way_out, planned)["lines"][-1].endswith("type: status.yml")
+
+
+def test_resume_names_the_list_that_a_run_has_begun_to_bring_if_the_inventory_has_another():
+    planned = plan(SERVING, INVALIDATED, {**ENDED, "new_list": ["https://other:8421"]}, way_out="resume")
+    assert planned["todo"] == ALONE and "https://other:8421" in planned["notes"][0]
+
+
+def test_a_rename_of_a_service_that_began_on_timelock_can_be_aborted():
+    def never_used(**more):
+        return INVALIDATED(**more) | {"backup": None, "code": "bound-unreadable", "reason": "x", "empty_table": True}
+
+    assert plan(HELD_ON_TIMELOCK, never_used, {**RENAMING, "numbers": {}}, way_out="abort")["todo"] == "put back"

@@ -22,6 +22,7 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.command_li
     options_to_add,
     to_type,
     with_options_to_add,
+    with_plan_file,
 )
 from hypothesis import given, strategies as st
 
@@ -212,6 +213,22 @@ def test_a_plan_file_is_kept_only_for_the_playbooks_that_are_not_held_to_it():
     called = {"extra_vars": ("timelock_plan_file=plan.json",)}
     kept = [name for name in ("resume", "abort", "migrate") if "plan.json" in command_as_called(f"{name}.yml", called)]
     assert kept == ["resume", "abort"]
+
+
+def test_a_migration_that_has_not_begun_is_held_to_the_plan_file_of_the_call(monkeypatch):
+    monkeypatch.setattr(context, "CLIARGS", {"extra_vars": ("@a.yml", "timelock_plan_file='my plan.json' b=c")})
+    assert json.loads(shlex.split(with_plan_file("migrate.yml"))[-1]) == {"timelock_plan_file": "my plan.json"}
+    assert with_plan_file("reverse.yml") == "reverse.yml"
+
+
+def test_inventory_and_user_from_the_environment_are_written_out(monkeypatch):
+    monkeypatch.setattr(constants, "DEFAULT_HOST_LIST", ["prod.yml"])
+    monkeypatch.setattr(constants, "DEFAULT_REMOTE_USER", "ops")
+    called = {"inventory": ("prod.yml",), "remote_user": "ops"}
+    assert command_as_called("resume.yml", called) == "ansible-playbook atlasdb.timelock.resume"
+    monkeypatch.setenv("ANSIBLE_INVENTORY", "prod.yml")
+    monkeypatch.setenv("ANSIBLE_REMOTE_USER", "ops")
+    assert command_as_called("resume.yml", called) == "ansible-playbook -i prod.yml --user ops atlasdb.timelock.resume"
 
 
 def test_lines_say_what_to_add_only_if_they_have_a_command(monkeypatch):

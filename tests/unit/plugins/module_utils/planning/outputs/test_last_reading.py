@@ -205,7 +205,7 @@ UNFINISHED = fleets.invalidated(record=fleets.record())
 def test_a_run_that_has_left_a_service_embedded_and_then_lost_a_node_does_not_say_to_migrate(todo):
     plan = run_of({"orders": {**read(LEADERS, EMBEDDED), "todo": todo}})
     now = read(LEADERS, EMBEDDED, STEADY, dict.clear)
-    told = verdict(plan, {"orders": DONE}, {}, False, {"orders": now}, Terminal(command_for=lambda do: do))
+    told = verdict(plan, {"orders": DONE}, {}, False, {"orders": now}, Terminal(f"{todo}.yml", lambda do: do))
     assert told["services"]["orders"]["command"] == told["last_screen"][-1].strip() == "status.yml"
 
 
