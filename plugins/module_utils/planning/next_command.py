@@ -22,7 +22,7 @@ from .nodes import EMBEDDED_MODES, HELD
 from .service import plan_service
 from .service_plan import ServicePlan
 from .sides import why_absent
-from .ways_out import ABORT, RESUME, Choice, asking, choose, number_to_vouch_for, timelock_is_away
+from .ways_out import ABORT, RESUME, Choice, asking, choose, number_to_vouch_for, takes_nodes_along, timelock_is_away
 
 MIGRATE_ALL = "migrate.yml"
 """The next command of a service that no run has begun with. It is the same for the whole fleet."""
@@ -150,7 +150,7 @@ def _rollback(service: Service, named: str | None = None) -> Call | None:
     """``named`` is given for a TimeLock that is lost: NUMBER, or empty where the record has what is needed."""
     lost = as_lost(named)
     highest = str(LARGEST_BOUND) if named else named
-    if not service.record.unfinished:
+    if not service.record.unfinished or takes_nodes_along(service):
         return Call(_for(service, "reverse.yml") + lost, Choice(REVERSE, highest_issued=highest))
     way_out = RESUME if service.record.began == REVERSE and not service.record.is_being_put_back else ABORT
     choice = choose(way_out, service, highest)

@@ -16,6 +16,7 @@ from dataclasses import replace
 from ..bound import ACTIVE
 from ..refusal import Refusal
 from .ansible_errors import unread_host
+from .checks.first_start import has_ended
 from .checks.node_checks import check_nodes_ready
 from .checks.reach_checks import check_nodes_reach_timelock
 from .checks.record_checks import check_no_other_procedure
@@ -51,7 +52,7 @@ def _side_now(service: Service, node: Node) -> str:
     is_unnoted = service.request.direction == MIGRATE and _relies_on_record(service) and not service.sides_on_record
     if is_handed_over and is_unnoted and not _belies(node, UNKNOWN):
         return goal_of(service)
-    noted = service.sides_on_record.get(node.name, goal_of(service) if _stays_on_timelock(service) else UNKNOWN)
+    noted = service.sides_on_record.get(node.name, goal_of(service) if _has_arrived(service, node) else UNKNOWN)
     # Unless a rollback has proved it gone, such a node may have a block from before the invalidation.
     if noted == EMBEDDED and not service.live and service.record.began != REVERSE:
         noted = UNKNOWN
@@ -98,6 +99,12 @@ def _stays_on_timelock(service: Service) -> bool:
     request = service.request
     is_migrated = service.invalidated and not service.record.unfinished and not service.embedded
     return request.direction == NEW_LIST and not request.puts_back and is_migrated
+
+
+def _has_arrived(service: Service, node: Node) -> bool:
+    """Whether a run has seen ``node`` serve on TimeLock at its end. Any other may have a block of the store still."""
+    was_seen = has_ended(service) and node.name in (service.record.document.get("nodes") or ())
+    return _stays_on_timelock(service) and was_seen
 
 
 def why_absent(node: Node) -> Refusal | None:

@@ -74,7 +74,7 @@ def _to_resume(service: Service, highest_issued: str | None) -> Choice | None:
 def _to_abort(service: Service, highest_issued: str | None) -> Choice | None:
     """A run that cannot be undone is finished, since only that brings the service up."""
     record = service.record
-    if _takes_nodes_along(service):
+    if takes_nodes_along(service):
         return _to_resume(service, highest_issued)
     if record.began == MIGRATE:
         return Choice(puts_back=True) if service.state == ACTIVE else _rollback(service, highest_issued)
@@ -93,7 +93,7 @@ def _to_abort(service: Service, highest_issued: str | None) -> Choice | None:
     return START_NODES if is_switched_and_down else Choice(NEW_LIST, puts_back=True)
 
 
-def _takes_nodes_along(service: Service) -> bool:
+def takes_nodes_along(service: Service) -> bool:
     """Whether the unfinished run brings further nodes to a service that an earlier one has migrated."""
     return service.record.began == MIGRATE and service.invalidated and has_ended(service)
 
@@ -165,6 +165,6 @@ def note_on_choice(way_out: str, service: Service, choice: Choice | None) -> lis
         return ["nodes that have another list of servers keep it: server_list.yml brings the inventory's list to all"]
     if way_out == ABORT and choice.direction == service.record.began == REVERSE and not choice.puts_back:
         return ["its rollback cannot be undone, and is finished: migrate.yml takes it to TimeLock afterwards"]
-    if way_out == ABORT and _takes_nodes_along(service):
+    if way_out == ABORT and takes_nodes_along(service):
         return ["it was on TimeLock before its unfinished run, so that run is finished: reverse.yml rolls it back"]
     return []

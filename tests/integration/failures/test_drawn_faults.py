@@ -143,8 +143,8 @@ def status_after(services: Fleet, run: Run, lost: str | None) -> Run:
     """status.yml, which must be true, and name the command that the ``run`` has named."""
     status = services.begin("status.yml")
     assert_true(services, status, lost)
-    # status.yml cannot know of a run that the store has never heard of.
-    own = [command for command in printed(run) if "/status.yml" not in command]
+    # status.yml cannot know of a run that the store has never heard of, nor of that run's forks.
+    own = [command.removesuffix(" --forks 2") for command in printed(run) if "/status.yml" not in command]
     assert not (own and printed(status)) or own == printed(status), run.tail + status.tail
     return status
 

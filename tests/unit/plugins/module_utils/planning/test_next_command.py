@@ -88,6 +88,13 @@ STATES = {
         (("timelock down seen", "held", "held"), fleets.invalidated, ALL_HELD, AWAY),
         {"first": "timelock-unreachable", "then": RESUME, "otherwise": f"{LOST} -e timelock_highest_issued=NUMBER"},
     ),
+    "a node was to join a service whose TimeLock is away": (
+        ((*DEAD[:2], "held"), fleets.invalidated, {"numbers": {"bound": "2000000", "fresh": "2000005"}}, AWAY),
+        {
+            "first": "timelock-unreachable", "then": RESUME,
+            "otherwise": f"{REVERSE} -e timelock_lost=true -e timelock_highest_issued=NUMBER",
+        },
+    ),
     "invalidated by hand": ((("leader down",) * 3, fleets.invalidated, None, fleets.TIMELOCK), {
         "first": "proof-missing", "then": "repair.yml",
     }),

@@ -16,7 +16,8 @@ HELD, OLD, ORDERS, SHOP = "held", "embedded", "timelock:orders", "timelock:shop"
 ACTIVE, INVALIDATED = fleets.store, fleets.invalidated
 REVERSE, RENAME = {"direction": "reverse"}, {"direction": "rename", "rename_to": "shop"}
 RENAMING = {**RENAME, "renamed_from": "orders"}
-REPAIR, NEW_LIST, MIGRATED = {"repair": True}, {"direction": "new list"}, {"unfinished": False, "holder": None}
+REPAIR, NEW_LIST = {"repair": True}, {"direction": "new list"}
+MIGRATED = {"unfinished": False, "holder": None, "numbers": {"bound": "2000000", "fresh": "2000005"}}
 ON, BACK, REFUSED = "goes on", "puts the others back", "is refused"
 
 
@@ -51,6 +52,7 @@ def course_of(planned):
 
 
 EMBEDDED_HELD, TIMELOCK_HELD = ("held", "held", "lost"), ("held timelock", "held timelock", "lost")
+TIMELOCK_DOWN = ("timelock down seen", "timelock down seen", "lost")
 
 
 @pytest.mark.parametrize(
@@ -76,7 +78,9 @@ EMBEDDED_HELD, TIMELOCK_HELD = ("held", "held", "lost"), ("held timelock", "held
         (EMBEDDED_HELD, INVALIDATED, {"repair": "rest", **noted(ORDERS, ORDERS, ORDERS, open=ORDERS)}, REPAIR, ON),
         (EMBEDDED_HELD, INVALIDATED, {"repair": "rest", **noted(HELD, HELD, HELD)}, REPAIR, REFUSED),
         # A migrated service
-        (("timelock down seen", "timelock down seen", "lost"), INVALIDATED, MIGRATED, NEW_LIST, ON),
+        (TIMELOCK_DOWN, INVALIDATED, MIGRATED, NEW_LIST, ON),
+        (TIMELOCK_DOWN, INVALIDATED, {**MIGRATED, "numbers": {}}, NEW_LIST, REFUSED),
+        (TIMELOCK_DOWN, INVALIDATED, {**MIGRATED, "nodes": NAMES[:2]}, NEW_LIST, REFUSED),
         (("held timelock", "timelock", "lost"), INVALIDATED, MIGRATED, NEW_LIST, ON),
         (("timelock", "timelock", "lost"), INVALIDATED, MIGRATED, NEW_LIST, REFUSED),
         (("leader down seen", "leader down seen", "lost"), ACTIVE, MIGRATED, NEW_LIST, REFUSED),
