@@ -188,7 +188,9 @@ def test_a_rename_that_was_killed_before_it_held_a_node_can_be_given_up(lab, tmp
         finally:
             for number in killed:
                 lab.timelock.start_node(number)
-        assert not failing.ok and f"{service.name}: put back." in failing.verdict, failing.tail
+        # The nodes may not have noticed yet that TimeLock is away.
+        told = {f"{service.name}: put back{serving}." for serving in ("", ": the service runs as before")}
+        assert not failing.ok and told & set(failing.verdict), failing.tail
         assert services.migrate().changed == {}
         services.assert_migrated()
 

@@ -97,8 +97,9 @@ def _condition(node: NodeState, was_waited_for: bool, lacks_nothing: bool) -> Co
 
 
 def _lacks_nothing(service: ServicePlan, node: NodeState) -> bool:
-    """Whether it has what it needs to serve. Without its store or TimeLock, waiting does not help."""
-    return service.store is not None and not (node.on_timelock and service.timelock == "unusable")
+    """Whether it has what it needs to serve. Waiting does not help without its store or TimeLock, or its right file."""
+    lacks_timelock = node.on_timelock and service.timelock == "unusable"
+    return service.store is not None and not (lacks_timelock or node.hold_undone)
 
 
 def _was_waited_for(service: ServicePlan, name: str, node: NodeState) -> bool:
