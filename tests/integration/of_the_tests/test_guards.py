@@ -561,6 +561,12 @@ GUARDS = {
     "none_is_put_back_beside_a_node_that_has_staged_nothing": Guard(
         "procedures/standing.py", " or went_wrong(staged[node])", f"{UNITS}/procedures/test_standing.py", "",
     ),
+    "a_failed_switch_is_harmless_only_behind_its_hold": Guard(
+        "procedures/standing.py", ' and result.get("held")', f"{UNITS}/procedures/test_standing.py", "",
+    ),
+    "a_lost_node_of_a_migrated_service_was_seen_on_timelock": Guard(
+        "planning/sides.py", " and was_seen", f"{PLAN}/test_sides.py", "",
+    ),
     "a_way_out_holds_only_for_what_it_was_chosen_for": Guard(
         "planning/fleet.py", 'plan.choice != settings["choices"].get(service.name)', f"{PLAN}/test_ways_out.py",
     ),
