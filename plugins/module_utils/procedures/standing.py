@@ -43,9 +43,11 @@ def dropped(given: Given) -> dict[str, Result]:
     plan = given.plan
     found = {node: plan.nodes_left_out[node] for node in plan.absent}
     for node, result in (*given.by_node(given.staged).items(), *given.by_node(given.stopped).items()):
+        if not went_wrong(result):
+            continue
         is_at_goal = _is_at_goal(given, node)
         harmless = (*_OF_ITS_OWN, _OUTLIVES_ITS_STOP) if is_at_goal else _OF_ITS_OWN
-        if (is_at_goal or node in plan.accounted_for) and went_wrong(result) and result.get("code") in harmless:
+        if (is_at_goal or node in plan.accounted_for) and result.get("code") in harmless:
             found.setdefault(node, result)
     return found
 
