@@ -39,6 +39,8 @@ FORKS = 5
 ADDRESSES = [f"127.0.1.{number}" for number in range(1, 4)]
 NODES_OF_A_PLANNED_SERVICE = 4
 TAIL_LINES = 40
+SHARE_SECONDS = 5
+"""The processor's time is read once a second, which tells nothing of how less than this is shared."""
 UNWATCHED = Figures(0, 0, 0, {})
 
 _NUMBERS = itertools.count(1)
@@ -237,7 +239,7 @@ class _WatchedService(_Fleet):
             modules = self.observer.processor_of_modules(span) if self.is_local else 0
             machine, controller = machine + busy, controller + max(run - modules, 0)
         seen = figures(timelines, self.service.nodes[0].name)
-        return measured._replace(seen=seen, share_of_lab=1 - controller / machine if machine else None)
+        return measured._replace(seen=seen, share_of_lab=1 - controller / machine if machine > SHARE_SECONDS else None)
 
     def migrate(self, collection: Path | None = None) -> Measured:
         measured = self.observe("playbooks/migrate.yml", collection)

@@ -21,7 +21,7 @@ class Part(NamedTuple):
 PARTS = {
     "faults": Part("rarer faults and refusals of each procedure, on PostgreSQL", 52),
     "draws": Part("a procedure, a fault and a moment, drawn two hundred times", 73, is_dealt_singly=True),
-    "kills": Part("a run killed at each effect of each procedure", 30, is_dealt_singly=True),
+    "kills": Part("a run killed at each effect of each procedure", 45, is_dealt_singly=True),
     "cassandra": Part("the procedures on Cassandra, its clusters and its other versions", 22),
     "hosts": Part("every service manager, faults of booted hosts, TimeLock's servers", 45),
     "kubernetes": Part("a real cluster: 40 drawn shapes, other writers, Helm, faults, kills and refusals", 50),
