@@ -78,7 +78,8 @@ def controls(log: Log) -> None:
 
 def integration(log: Log) -> None:
     """All that `make test` has left out, long tests aside."""
-    others = [f"--ignore={INTEGRATION}/{name}" for name in (*STORE, *STORIES)]
+    # A test's id begins below the folder of pytest.ini.
+    others = [f"--deselect={INTEGRATION.removeprefix('tests/')}/{name}" for name in (*STORE, *STORIES)]
     others += ["-k", f"not ({CONTROLS} and postgres)"]
     # Fleets wait up to half of their time.
     _pytest(log, "integration", [INTEGRATION], 4, *others)
