@@ -31,7 +31,8 @@ def _merged(before: object, news: object) -> object:
 
 def _news(before: object, now: object) -> object:
     if isinstance(before, dict) and isinstance(now, dict):
-        return {name: _news(before.get(name), one) for name, one in now.items() if before.get(name, ...) != one}
+        news = {name: _news(before.get(name), one) for name, one in now.items() if before.get(name, ...) != one}
+        return {name: one for name, one in news.items() if name not in before or one not in ([], {})}
     return [one for one in now if one not in before] if isinstance(before, list) and isinstance(now, list) else now
 
 
