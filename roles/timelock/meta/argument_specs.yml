@@ -195,8 +195,8 @@ argument_specs:
         type: bool
         default: false
         description:
-          - Set it for C(reverse.yml) if TimeLock and its data are lost. The run then goes by
-            O(timelock_highest_issued), and the report says that this was not proved.
+          - Set it for C(reverse.yml), C(resume.yml) or C(abort.yml) if TimeLock and its data are lost. The rollback
+            then goes by O(timelock_highest_issued), and the report says that this was not proved.
       timelock_highest_issued:
         type: str
         default: ""
@@ -340,7 +340,7 @@ argument_specs:
         description:
           - Whether C(status.yml) takes a timestamp from each service's namespace. That is the only way to read
             TimeLock's counter. If V(false), the checks that need the counter are skipped. The reading at the end of
-            a run does the same. A plan always takes a timestamp.
+            a run does the same. A plan does not go by this variable.
       timelock_history_hours:
         type: int
         default: 0
