@@ -615,3 +615,162 @@ releases:
         name: last_reading
         namespace: null
     release_date: '2026-12-27'
+  0.5.0:
+    changes:
+      breaking_changes:
+      - Check each workload on Kubernetes that 0.4.0 has rehearsed, put back or rolled
+        back, as the entry above says.
+      - Install ``requirements.txt`` again, and build an execution environment anew.
+        It names the package ``websocket-client``, which ``timelock_via_kubernetes``
+        needs.
+      - Programs that read the JSON find ``resume.yml`` and ``abort.yml`` in ``do``,
+        ``then`` and ``otherwise``. In AWX, make a job template for each.
+      - Upgrade all controllers together. 0.4.0 cannot go on with a run that this
+        version has begun on a workload. This version goes on with what 0.4.0 has
+        begun.
+      bugfixes:
+      - A fence is refused while a standby, subscriber or backup is connected with
+        the old login. Before PostgreSQL 16, the plan also sees that only a superuser
+        may shut out a login with ``REPLICATION``.
+      - A full temporary folder on a node is named as that, and not as a wrong Python.
+      - A health URL with an IPv6 address and no port is asked at the usual port.
+      - A link such as ``current`` that a deployment moves during a run is named,
+        with the release to point it at. If it moves before the stop, the node is
+        not stopped.
+      - A migration also rolls back by itself if TimeLock answers with errors, or
+        has reached its limit of namespaces, before any node was on it.
+      - A node on which Ansible cannot give a file the owner of the configuration
+        is found before the first node stops.
+      - A password that a host has refused, for ``become`` or for ssh, is sent once
+        in a run. It was sent four times, which locks an account. A time-out of ``become``
+        is named as one.
+      - A printed command keeps the SSH options, ``--forks``, ``--timeout``, ``--module-path``
+        and ``-e`` of the call, and an inventory or a user from the environment. A
+        value that may be a secret is left out, and the line above the command names
+        its option.
+      - A program that has taken the port of a stopped node is named with its number
+        and command. It is not taken for the service, and no longer keeps the node
+        from being proved gone.
+      - A rehearsal or a rollback that lost a node after its last step said to type
+        ``migrate.yml``. It names ``status.yml``, as does every playbook that was
+        not asked to migrate.
+      - A rename of a service that had never had embedded timestamps was not put back
+        when a second run of it failed.
+      - A run that is ended by SIGTERM, SIGHUP or a second Ctrl-C says which nodes
+        are down and what to type, also if the disk of the reports is full. So does
+        a run of ``timelock_servers`` that fails or is interrupted.
+      - A task of ``atlasdb_before_stop_tasks`` or ``atlasdb_after_start_tasks`` whose
+        delegate cannot be reached now fails the hook (``hook-failed``). Ansible used
+        to drop the node, and without its first node a service stayed down.
+      - After Ctrl-C, a node that still waits in the background for its quorum no
+        longer holds up the next run.
+      - An error of the store that does not pass by itself has the new code ``kvs-rejected``,
+        and is not waited for. It was ``kvs-unreachable``, and kept the nodes down
+        for ``timelock_store_timeout``.
+      - An ordinary line of a log is no longer given as the cause of a node that does
+        not serve. Dropwizard's, Palantir's and logback's layouts are read with their
+        levels and times. The message says how the process ended, also by the kernel
+        for lack of memory, or that there is no cause in the log.
+      - Every run that has stopped a node says how long the service was down, also
+        one that has put it back, has rolled it back, or has left it down. An outage
+        ends with the first timestamp, however long the run waits for another node.
+      - Kubernetes - a StatefulSet with ``OrderedReady``, whose pods are ready only
+        with a quorum, did not come up again.
+      - Kubernetes - a ``kuberc`` changes no call, and ``$$`` and ``$(NAME)`` in ``env``
+        are read as the kubelet reads them.
+      - Kubernetes - the waits follow the workload's grace period, probes, init containers
+        and order of pods. Only the service's own container fails a start, and a first
+        pod that crashes keeps no other down.
+      - PostgreSQL's ``transaction_timeout`` no longer ends the collection's own sessions.
+      - The plan's estimate of an outage comes only from earlier runs that took the
+        same procedure without a fault, and found the service as it is now. That of
+        a workload that was never timed includes its pods' ``preStop`` hook.
+      - '``operator-locked`` says that the run with the lock is suspended, as by Ctrl-Z,
+        and how to wake it.'
+      major_changes:
+      - One bad node costs one node, in every procedure. If the first node fails,
+        the next one is the first, and a migration or a rename is rolled back only
+        if no node comes to serve. A run that leaves a service serving in part says
+        which nodes are missing and why, and fails. The printed command starts the
+        mended node, and restarts no other.
+      - The playbook ``resume`` finishes whatever a run has begun, for each service
+        by its own record, and starts the nodes of a migrated service that are down.
+        The playbook ``abort`` brings each unfinished service back to where it was.
+        Last screen, status and report name these two after a failure.
+      minor_changes:
+      - A migration, rehearsal or rollback tries its statements in the store before
+        it stops a node, and keeps nothing of them. It refuses if the store rejects
+        one that it needs, and warns if only a later rollback would fail.
+      - A rollback goes on without a held node that cannot get its embedded file,
+        or was added after the migration. That node stays held.
+      - A run takes less of the controller's processor, which shortens the plan of
+        a large fleet and the outage of a wide service.
+      - An unfinished run goes on without a node that cannot be reached or written
+        to, if the record shows that this is safe, or else puts the others back. The
+        nodes of a migrated service that are down are started, although another one
+        cannot be reached.
+      - If ``atlasdb_before_stop_tasks`` fail on one node, no node of the service
+        is stopped.
+      - JSON - the report has each node's own time down (``node_times``), the nodes
+        that are missing (``in_part``, ``missing``), the command that goes back (``other_command``),
+        and what was noticed of a workload (``warnings``). Plan, status and report
+        name the options that their commands lack (``options_to_add``).
+      - Kubernetes - ``server_list.yml`` and ``rename_namespace.yml`` take workloads.
+        A new list costs a workload an outage.
+      - Kubernetes - a run watches its hold for ``atlasdb_kubernetes_watch_seconds``
+        before it ends a pod, and names whoever undoes it. The plan knows External
+        Secrets and Config Sync.
+      - Kubernetes - a workload may store in Cassandra, with a fence or with ``cassandra_nodes``.
+      - Kubernetes - step 1 finds before the stop whether a pod has the trust store
+        and the key store, and reaches and trusts TimeLock. It runs a command in a
+        pod, a short-lived pod or an ephemeral container, as the login may. With none
+        of these rights the run warns as before. The plan judges stores in ConfigMaps
+        and Secrets that it may read.
+      - Kubernetes - what a later release adds to the Secret of a workload no longer
+        makes it unreadable, and is kept.
+      - Kubernetes - with ``timelock_via_kubernetes`` the controller reaches stores
+        and TimeLock that have names only inside a cluster, through its API.
+      - The advice of a refusal (``do``) says what a person must do, and no longer
+        names a playbook to run next. The last screen and ``status.yml`` give the
+        command, limited by the service's group where that has just its nodes.
+      - The health URL may redirect on the same host, and may want a login (``atlasdb_health_login``)
+        or headers (``atlasdb_health_headers``). ``atlasdb_health_ca_path`` has its
+        certificate verified.
+      - fleet_plan - the options ``way_out`` and ``choices`` plan each service for
+        the procedure that its record chooses.
+      - handover_steps filter - the filter, which is for the roles only, no longer
+        returns ``by_all``. No role read it.
+      - node_info - returns ``restarts``, ``restarted_at``, ``ended``, ``coming``
+        and ``start_timeout``, and in ``process`` who else has a port of the service.
+      - plan - names PostgreSQL's enabled triggers and its ``idle_session_timeout``,
+        and refuses a service whose sessions are read-only by default.
+      - repair - removes a run's finalizers from the pods of a workload that was deleted.
+      - status - tells starting, restarting, hung, unhealthy and dead nodes apart
+        (``conditions``). It names no command while nodes are only starting, or while
+        the run with the lock is seen to be alive.
+      release_summary: On Kubernetes, 0.4.0 could make timestamps go back. The first
+        entry below says when, and how to tell whether it did. In this version one
+        bad node costs one node, and two commands, ``resume`` and ``abort``, lead
+        out of any unfinished run. Records in stores and on nodes keep their format.
+        ``docs/upgrades.md`` has all steps.
+      security_fixes:
+      - Kubernetes - 0.4.0 could make timestamps go back, in a run that ended with
+        0 and no warning. It took a Deployment of one replica, without a leader block
+        or the strategy ``Recreate``, that something such as Reloader restarts when
+        its configuration changes. After a rehearsal, a put back or a rollback, two
+        embedded pods then served at once. To tell whether that happened, look in
+        ``kubectl get replicasets`` for one that was made around the end of such a
+        run. If the logs of its first pod and of the pod before it overlap, or are
+        gone, what was written meanwhile is suspect; see ``docs/upgrades.md``. A run
+        now sets ``Recreate`` first, and leaves it so unless the service ends on TimeLock.
+      - Kubernetes - a pod that the control plane had failed counted as ended without
+        its kubelet's word, and the hold was proved from the run's own write. Both
+        are now read from the cluster.
+    fragments:
+    - 0.5.0.yml
+    modules:
+    - description: For the roles only. Let the pods of a deleted workload leave the
+        cluster
+      name: release_pods
+      namespace: ''
+    release_date: '2026-12-29'

@@ -123,6 +123,7 @@ def test_what_was_written_for_0_2_0_migrates_and_a_role_s_parameters_count_side_
 SAID = {
     "0.3.0": ["leader, active, logins: 1"],
     "0.4.0": ["leader, asked: True, runs: True", "orders-1 joins, on Linux", "orders-2 joins, on Linux"],
+    "0.5.0": ["coming: False, ended: False, timed: True"],
 }
 """What the modules and hooks of each version's site.yml tell."""
 
