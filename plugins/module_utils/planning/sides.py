@@ -47,17 +47,17 @@ def sides_now(service: Service) -> dict[str, str]:
 
 
 def _side_now(service: Service, node: Node) -> str:
-    # All were gone when TS was read, and none has taken a block since.
-    is_handed_over = service.invalidated and service.record.is_ts(service.store["backup"])
+    # All were gone when TS was read, and none has taken a block since. A later run may have further nodes.
+    is_handed_over = service.invalidated and service.record.is_ts(service.store["backup"]) and not has_ended(service)
     is_unnoted = service.request.direction == MIGRATE and _relies_on_record(service) and not service.sides_on_record
-    if is_handed_over and is_unnoted and not _belies(node, UNKNOWN):
+    if is_handed_over and is_unnoted and not _belies(service, node, UNKNOWN):
         return goal_of(service)
     noted = service.sides_on_record.get(node.name, goal_of(service) if _has_arrived(service, node) else UNKNOWN)
     # Unless a rollback has proved it gone, such a node may have a block from before the invalidation.
     if noted == EMBEDDED and not service.live and service.record.began != REVERSE:
         noted = UNKNOWN
     if not node.config:
-        return UNKNOWN if _belies(node, noted) else noted
+        return UNKNOWN if _belies(service, node, noted) else noted
     own = side_of(node)
     if node.mode == HELD:
         return noted if node.is_held_and_down else own if noted in (HELD, own) and _is_in_use(service, own) else UNKNOWN
@@ -70,9 +70,14 @@ def _is_in_use(service: Service, side: str) -> bool:
     return service.live if side == EMBEDDED else service.invalidated
 
 
-def _belies(node: Node, noted: str) -> bool:
-    """Whether a node that has answered, though its configuration was not read, is not as the record has it."""
-    return bool(node.probe) and (noted == HELD or bool(node.hold)) and not node.is_held_and_down
+def _belies(service: Service, node: Node, noted: str) -> bool:
+    """Whether a node that has answered, though its configuration was not read, is not as the record has it.
+
+    A namespace that is left behind still answers. So only a hold, or the last run's switch, keeps a node from it.
+    """
+    leaves_namespace = service.record.began in (REVERSE, RENAME) and noted == goal_of(service)
+    needs_hold = noted == HELD or node.hold or (leaves_namespace and node.switched.get("epoch") != service.record.epoch)
+    return bool(node.probe and needs_hold) and not node.is_held_and_down
 
 
 def is_open(service: Service) -> bool:
@@ -141,7 +146,7 @@ def without_absent(service: Service, course_of: Callable[[Service], Course]) -> 
     if not (absent and rest.nodes and service.state):
         return service, whole
     down = [node.name for node in rest.nodes if not node.serves]
-    if _stays_on_timelock(service) and down and all(sides_now(service)[name] == goal_of(service) for name in absent):
+    if _stays_on_timelock(service) and down and all(sides_now(service)[name] == goal_of(rest) for name in absent):
         # No node that serves is stopped while another one is missing.
         course = course_of(rest)
         stop = tuple(name for name in course.stop if name in down)

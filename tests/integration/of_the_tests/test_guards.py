@@ -567,6 +567,15 @@ GUARDS = {
     "a_lost_node_of_a_migrated_service_was_seen_on_timelock": Guard(
         "planning/sides.py", " and was_seen", f"{PLAN}/test_sides.py", "",
     ),
+    "ts_speaks_only_for_the_nodes_of_its_own_migration": Guard(
+        "planning/sides.py", " and not has_ended(service)", f"{PLAN}/test_sides.py", "",
+    ),
+    "a_node_that_leaves_a_namespace_is_held_or_switched": Guard(
+        "planning/sides.py", "service.record.began in (REVERSE, RENAME)", f"{PLAN}/test_sides.py", "False",
+    ),
+    "an_unfit_node_does_not_say_which_side_is_the_goal": Guard(
+        "planning/sides.py", "goal_of(rest)", f"{PLAN}/test_sides.py", "goal_of(service)",
+    ),
     "a_way_out_holds_only_for_what_it_was_chosen_for": Guard(
         "planning/fleet.py", 'plan.choice != settings["choices"].get(service.name)', f"{PLAN}/test_ways_out.py",
     ),

@@ -63,6 +63,7 @@ TIMELOCK_DOWN = ("timelock down seen", "timelock down seen", "lost")
         (EMBEDDED_HELD, INVALIDATED, noted(ORDERS, ORDERS, ORDERS), None, ON),
         (EMBEDDED_HELD, INVALIDATED, {}, None, ON),
         (EMBEDDED_HELD, INVALIDATED, {"numbers": {}}, None, REFUSED),
+        (TIMELOCK_DOWN, INVALIDATED, {"numbers": MIGRATED["numbers"]}, None, REFUSED),
         (EMBEDDED_HELD, INVALIDATED, noted(OLD, OLD, OLD), None, REFUSED),
         (("timelock", "timelock", "lost"), INVALIDATED, noted(ORDERS, ORDERS, ORDERS), None, REFUSED),
         (EMBEDDED_HELD, ACTIVE, noted(HELD, HELD, HELD), None, ON),
@@ -114,6 +115,20 @@ def test_so_it_does_for_one_that_cannot_be_written_to_unless_its_hold_is_seen_to
     assert course_of(plan(("held",) * 3, INVALIDATED, noted(HELD, HELD, HELD), change=make_read_only)) == course
 
 
+@pytest.mark.parametrize("code", ["config-missing", "config-invalid", "hold-impossible", "config-not-writable"])
+@pytest.mark.parametrize(("switched", "course"), [(None, REFUSED), ({"epoch": 1}, REFUSED), ({"epoch": 3}, ON)])
+@pytest.mark.parametrize(("record", "asked", "goal"), [(REVERSE, REVERSE, OLD), (RENAMING, RENAME, SHOP)])
+def test_a_namespace_is_left_without_an_unread_node_that_has_no_hold_only_if_the_last_run_has_switched_it(
+    record, asked, goal, switched, course, code
+):
+    def deploy_another_release(looks):
+        looks[2].update(config=None, kvs=None, problems=[{"code": code, "found": "It cannot be read."}])
+        looks[2]["probe"].update(hold=None, hold_intact=False, switched=switched)
+
+    record = {**record, **noted(goal, goal, goal)}
+    assert course_of(plan(("held timelock",) * 3, INVALIDATED, record, asked, deploy_another_release)) == course
+
+
 def lose_route(look):
     no_route = {"weight": FAILS, "code": "timelock-unreachable", "found": "no route", "do": "Open it."}
     servers = dict.fromkeys(fleets.SERVERS, no_route)
@@ -131,6 +146,13 @@ def lose_trust_store(look):
 def test_a_node_that_is_down_and_would_not_start_keeps_no_other_down_unless_all_are_so(fault, state, record, asked):
     assert course_of(plan((state,) * 3, INVALIDATED, record, asked, lambda looks: fault(looks[2]))) == ON
     assert plan((state,) * 3, INVALIDATED, record, asked, lambda looks: [*map(fault, looks)])["todo"] == "refused"
+
+
+@pytest.mark.parametrize("place", range(3))
+def test_no_node_is_started_beside_an_unfit_one_that_has_another_namespace(place):
+    states = ["timelock down seen" if number == place else "timelock down seen shop" for number in range(3)]
+    record = {**MIGRATED, **RENAMING, "namespace": "shop"}
+    assert plan(states, INVALIDATED, record, NEW_LIST, lambda looks: lose_route(looks[place]))["todo"] == "refused"
 
 
 def test_no_node_that_serves_gets_a_new_list_while_another_one_is_lost():
