@@ -208,7 +208,7 @@ def _serving_state(variables: Variables) -> Result:
     seen = variables.get("atlasdb_seen", {})
     if "process" not in seen:
         return dict(seen)
-    node = Node.of({"name": "", "look": {"probe": seen, "ports": variables["atlasdb_look"]["ports"]}})
+    node = Node.of({"name": "", "look": {"probe": seen, "ports": variables["atlasdb_look"].get("ports")}})
     state = seen["health"]["detail"] if node.running and node.healthy is False else seen["manager_state"]
     return {"serves": node.serves, "state": state, "node": NodeState.of(node)._asdict()}
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.arguments import known_so_far, node_results
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 NODES = ["one", "two", "three"]
 SETTINGS = {
@@ -120,3 +121,8 @@ def test_the_first_nodes_still_count_as_started_when_they_have_skipped_the_start
     first = prepared(start_first=NODES[:2]) | {"atlasdb_online": SKIPPED, "timelock_serving_first": judged}
     results = node_results(SETTINGS, [first, {"atlasdb_online": SKIPPED}, {"atlasdb_online": failed}])
     assert (results["all"]["started"], results["started_later"]) == ([serving, serving, failed], [failed])
+
+
+def test_a_host_that_was_lost_at_the_plan_may_answer_between_two_turns():
+    back = {"atlasdb_look": {"unreachable": True}, "atlasdb_seen": fleets.look(3, "timelock", running=False)["probe"]}
+    assert node_results(SETTINGS, [prepared(), {}, back])["all"]["sights"][2]["serves"] is False
