@@ -26,6 +26,7 @@ LINES = 21
 
 _REASONS = 2
 _TO_FINISH = "To finish the run after all"
+_TO_FINISH_THEN = "Or, when that is fixed, to finish the run after all"
 
 _COMMANDS = 6
 """Only nodes that are started by hand, each in its own way, have more. status.yml lists them all."""
@@ -81,7 +82,8 @@ class Failed(NamedTuple):
             typed = instructions(status, after_failure=bool(failures))
         # The record does not know of an abort that has not begun, and would have the run finished.
         if own_playbook and own_playbook.startswith(ABORT) and typed[0].do.startswith(RESUME):
-            instead = [one for one in typed[1:] if one.do != own_playbook] or [typed[0]._replace(purpose=_TO_FINISH)]
+            to_finish = typed[0]._replace(purpose=_TO_FINISH_THEN if first else _TO_FINISH)
+            instead = [one for one in typed[1:] if one.do != own_playbook] or [to_finish]
             first, typed = None, [Instruction("When that is fixed", own_playbook), *instead]
         first = None if status["start"] else first
         if first and first["code"] not in [one["code"] for one in failures] and first["found"] not in said:

@@ -200,8 +200,10 @@ def ending(way_out, planned):
 @pytest.mark.parametrize("store", [ACTIVE, INVALIDATED])
 def test_an_abort_that_is_refused_is_not_told_to_finish_the_run(store):
     planned = plan(HELD, store, {}, way_out="abort", holder_gone=lambda holder: False)
-    typed = [line.strip() for line in ending("abort", planned)["last_screen"] if line.startswith("    ")]
+    screen = ending("abort", planned)["last_screen"]
+    typed = [line.strip() for line in screen if line.startswith("    ")]
     assert (codes(planned), typed) == (["operator-locked"], [ABORT, RESUME])
+    assert sum("hen that is fixed" in line for line in screen) == 2, screen
 
 
 @pytest.mark.parametrize("way_out", ["resume", "abort"])
