@@ -741,7 +741,8 @@ releases:
       - handover_steps filter - the filter, which is for the roles only, no longer
         returns ``by_all``. No role read it.
       - node_info - returns ``restarts``, ``restarted_at``, ``ended``, ``coming``
-        and ``start_timeout``, and in ``process`` who else has a port of the service.
+        and ``start_timeout``, in ``process`` who else has a port of the service,
+        and in ``switched`` whether that file is still ``in_place``.
       - plan - names PostgreSQL's enabled triggers and its ``idle_session_timeout``,
         and refuses a service whose sessions are read-only by default.
       - repair - removes a run's finalizers from the pods of a workload that was deleted.

@@ -16,6 +16,7 @@ from dataclasses import replace
 from ..bound import ACTIVE
 from ..refusal import Refusal
 from .ansible_errors import unread_host
+from .checks.configuration_checks import check_nodes_agree
 from .checks.first_start import has_ended
 from .checks.node_checks import check_nodes_ready
 from .checks.reach_checks import check_nodes_reach_timelock
@@ -76,7 +77,8 @@ def _belies(service: Service, node: Node, noted: str) -> bool:
     A namespace that is left behind still answers. So only a hold, or the last run's switch, keeps a node from it.
     """
     leaves_namespace = service.record.began in (REVERSE, RENAME) and noted == goal_of(service)
-    needs_hold = noted == HELD or node.hold or (leaves_namespace and node.switched.get("epoch") != service.record.epoch)
+    is_switched = node.switched.get("in_place") and node.switched.get("epoch") == service.record.epoch
+    needs_hold = noted == HELD or node.hold or (leaves_namespace and not is_switched)
     return bool(node.probe and needs_hold) and not node.is_held_and_down
 
 
@@ -146,7 +148,7 @@ def without_absent(service: Service, course_of: Callable[[Service], Course]) -> 
     if not (absent and rest.nodes and service.state):
         return service, whole
     down = [node.name for node in rest.nodes if not node.serves]
-    if _stays_on_timelock(service) and down and all(sides_now(service)[name] == goal_of(rest) for name in absent):
+    if _stays_on_timelock(service) and down and all(sides_now(service)[name] == goal_of(service) for name in absent):
         # No node that serves is stopped while another one is missing.
         course = course_of(rest)
         stop = tuple(name for name in course.stop if name in down)
@@ -164,7 +166,12 @@ def without_absent(service: Service, course_of: Callable[[Service], Course]) -> 
 
 
 def _unfit(service: Service, course: Course) -> dict[str, Refusal]:
-    """The nodes that are down and need no new proof, and that the plan would refuse for a cause of their own."""
+    """The nodes that are down and need no new proof, and that the plan would refuse for a cause of their own.
+
+    There are none if the nodes' files disagree, which the plan must see: the first one says what the goal is.
+    """
+    if check_nodes_agree(service, course):
+        return {}
     proved = service.names if _stays_on_timelock(service) else accounted_for(service)
     found = {}
     for node in service.nodes:

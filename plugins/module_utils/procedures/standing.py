@@ -172,4 +172,5 @@ def _with_file_for_goal(known: Known) -> Sequence[str]:
 def leave_for_goal(given: Given, is_open: bool = False) -> Document:
     """The same, for every node that this run may come to give its new file."""
     nodes = [node for node in taking_part(given, given.known.nodes) if node not in given.plan.nodes_left_out]
-    return sides_to_record(given, nodes, given.known.goal, is_open)
+    # The next node to try may have been dropped since it was named, and is told all the same.
+    return sides_to_record(given, [*nodes, *given.serving_first.next], given.known.goal, is_open)

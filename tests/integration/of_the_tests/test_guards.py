@@ -574,7 +574,10 @@ GUARDS = {
         "planning/sides.py", "service.record.began in (REVERSE, RENAME)", f"{PLAN}/test_sides.py", "False",
     ),
     "an_unfit_node_does_not_say_which_side_is_the_goal": Guard(
-        "planning/sides.py", "goal_of(rest)", f"{PLAN}/test_sides.py", "goal_of(service)",
+        "planning/sides.py", "if check_nodes_agree(service, course):", f"{PLAN}/test_sides.py", "if False:",
+    ),
+    "the_next_node_to_try_has_its_side_on_record": Guard(
+        "procedures/standing.py", ", *given.serving_first.next", f"{UNITS}/procedures/test_standing.py", "",
     ),
     "a_way_out_holds_only_for_what_it_was_chosen_for": Guard(
         "planning/fleet.py", 'plan.choice != settings["choices"].get(service.name)', f"{PLAN}/test_ways_out.py",

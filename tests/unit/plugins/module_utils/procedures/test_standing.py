@@ -15,6 +15,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.given 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.results import Raised
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.standing import (
     dropped,
+    leave_for_goal,
     sides_to_record,
     starts_at_goal,
 )
@@ -121,3 +122,9 @@ def test_a_node_that_cannot_be_stopped_again_is_done_without_if_it_has_its_new_f
 def test_a_process_of_a_node_that_is_held_on_record_is_never_done_without():
     plan = {"accounted_for": NODES, "sides": {"a": HELD}}
     assert not dropped(given("migrate", plan, stopped=[failed("node-still-running"), GONE]))
+
+
+def test_the_next_node_to_try_gets_its_side_on_record_though_it_was_lost_since_it_was_named():
+    plan = {"embedded": NODES, "accounted_for": NODES, "sides": dict.fromkeys(NODES, HELD)}
+    run = given("migrate", plan, stopped=[GONE, LOST], serving={"next": ["b"]})
+    assert list(dropped(run)) == ["b"] and leave_for_goal(run)["sides"]["nodes"]["b"] == ORDERS
