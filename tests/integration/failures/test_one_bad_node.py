@@ -13,6 +13,7 @@ import threading
 
 import pytest
 
+from lab.callback.breakpoints import moment_of
 from lab.service import Node
 from support.faults import failed_starts
 from support.faults.kills import kill_at
@@ -126,6 +127,19 @@ def test_a_held_node_that_is_lost_after_a_run_was_killed_stays_held_until_it_is_
         else:
             start_alone(services, run, bad)
         (services.assert_as_before if playbook == "reverse.yml" else services.assert_migrated)()
+
+
+@long
+def test_the_hook_of_a_held_node_that_is_lost_after_the_plan_keeps_no_other_down(lab, tmp_path):
+    with fleet(lab, tmp_path, 3, rate=2) as services:
+        bad, lost, hook = services.nodes[2], tmp_path / "lost", tmp_path / "leave.yml"
+        hook.write_text("- ansible.builtin.ping:\n")
+        write(services, bad, behind_ssh(lost), atlasdb_before_stop_tasks=str(hook))
+        kill_at(services, "migrate.yml", "end-invalidate")
+        staging = moment_of("before", "prepare", "Stage the new configuration beside the old one")
+        with services.paused(staging, playbook="resume.yml") as run:
+            lost.touch()
+        assert_costs_one_node(services, run, bad, "timelock")
 
 
 @long

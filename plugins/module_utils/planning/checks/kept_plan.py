@@ -6,6 +6,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from typing import Any
+
 from ...bound import MAX_LONG, parse_number
 from ...identity import later_identity
 from ...refusal import Refusal
@@ -67,8 +70,19 @@ def _held(before: ServicePlan, name: str, plan: ServicePlan) -> ServicePlan:
         return plan if plan.refusals else _refused(plan, f"{name} was refused in the plan that is being applied.")
     if plan.todo in (NOTHING, NEW):
         return plan
-    difference = _difference(before, plan)
+    absent = [*plan.absent, *(before.absent if isinstance(before.absent, list) else ())]
+    difference = _difference(_without(absent, before), _without(absent, plan))
     return _refused(plan, f"{name} is not as in the plan that is being applied: {difference}.") if difference else plan
+
+
+def _without(absent: Sequence[str], plan: ServicePlan) -> ServicePlan:
+    """The ``plan`` without the files of ``absent`` nodes: one that comes or goes between two plans stops no other."""
+
+    def of_others(by_node: Any) -> Any:
+        is_readable = isinstance(by_node, dict)
+        return {node: one for node, one in by_node.items() if node not in absent} if is_readable else by_node
+
+    return plan._replace(modes=of_others(plan.modes), digests=of_others(plan.digests), diffs=of_others(plan.diffs))
 
 
 def _difference(before: ServicePlan, now: ServicePlan) -> str | None:

@@ -9,7 +9,8 @@
         name: atlasdb.timelock.atlasdb
         tasks_from: before_stop.yml
         rolespec_validate: false
-      when: timelock_part.stops
+      # A run that has come this far goes on without a node that it has lost, whose hook would only fail.
+      when: timelock_part.stops and not atlasdb_staged.unreachable | default(false)
   rescue:
     - name: Note what went wrong
       ansible.builtin.import_tasks: failure/note.yml

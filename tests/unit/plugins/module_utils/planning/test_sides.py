@@ -116,13 +116,16 @@ def test_so_it_does_for_one_that_cannot_be_written_to_unless_its_hold_is_seen_to
 
 
 @pytest.mark.parametrize("code", ["config-missing", "config-invalid", "hold-impossible", "config-not-writable"])
-@pytest.mark.parametrize(("switched", "course"), [(None, REFUSED), ({"epoch": 1}, REFUSED), ({"epoch": 3}, ON)])
+@pytest.mark.parametrize(
+    ("epoch", "in_place", "course"), [(None, None, REFUSED), (1, True, REFUSED), (3, False, REFUSED), (3, True, ON)]
+)
 @pytest.mark.parametrize(("record", "asked", "goal"), [(REVERSE, REVERSE, OLD), (RENAMING, RENAME, SHOP)])
 def test_a_namespace_is_left_without_an_unread_node_that_has_no_hold_only_if_the_last_run_has_switched_it(
-    record, asked, goal, switched, course, code
+    record, asked, goal, epoch, in_place, course, code
 ):
     def deploy_another_release(looks):
         looks[2].update(config=None, kvs=None, problems=[{"code": code, "found": "It cannot be read."}])
+        switched = epoch and {"epoch": epoch, "in_place": in_place}
         looks[2]["probe"].update(hold=None, hold_intact=False, switched=switched)
 
     record = {**record, **noted(goal, goal, goal)}
@@ -149,10 +152,32 @@ def test_a_node_that_is_down_and_would_not_start_keeps_no_other_down_unless_all_
 
 
 @pytest.mark.parametrize("place", range(3))
-def test_no_node_is_started_beside_an_unfit_one_that_has_another_namespace(place):
-    states = ["timelock down seen" if number == place else "timelock down seen shop" for number in range(3)]
-    record = {**MIGRATED, **RENAMING, "namespace": "shop"}
-    assert plan(states, INVALIDATED, record, NEW_LIST, lambda looks: lose_route(looks[place]))["todo"] == "refused"
+@pytest.mark.parametrize(
+    ("odd", "others", "record", "asked"),
+    [
+        ("timelock down seen", "timelock down seen shop", {**MIGRATED, **RENAMING, "namespace": "shop"}, NEW_LIST),
+        ("timelock down seen shop", "held", noted(ORDERS, ORDERS, ORDERS, open=ORDERS), None),
+        ("timelock down seen shop", "held", {}, None),
+        ("leader down seen shop", "held timelock", {**REVERSE, **noted(OLD, OLD, OLD)}, REVERSE),
+    ],
+)
+def test_no_node_is_started_beside_an_unfit_one_that_has_another_namespace(odd, others, record, asked, place):
+    states = [odd if number == place else others for number in range(3)]
+    assert plan(states, INVALIDATED, record, asked, lambda looks: lose_trust_store(looks[place]))["todo"] == "refused"
+
+
+@pytest.mark.parametrize("is_back", [True, False])
+@pytest.mark.parametrize("fault", [lose_route, lambda look: look.clear() or look.update(unreachable=True, msg="gone")])
+@pytest.mark.parametrize(("state", "record"), [("held", noted(HELD, HELD, HELD)), ("timelock down seen", MIGRATED)])
+def test_a_node_that_comes_or_goes_between_two_plans_keeps_no_other_down(state, record, fault, is_back):
+    def planned(is_absent, **asked):
+        asked = {"way_out": "resume", **asked}
+        return plan((state,) * 3, INVALIDATED, record, asked, lambda looks: is_absent and fault(looks[2]))
+
+    choices = {"orders": planned(is_back, choices={})["choice"]}
+    kept = {"servers": fleets.SERVERS, "services": {"orders": planned(is_back, choices=choices)}}
+    second = planned(not is_back, choices=choices, kept=kept)
+    assert (second["refusals"], second["absent"]) == ([], [] if is_back else NAMES[2:])
 
 
 def test_no_node_that_serves_gets_a_new_list_while_another_one_is_lost():
