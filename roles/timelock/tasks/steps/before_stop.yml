@@ -9,8 +9,7 @@
         name: atlasdb.timelock.atlasdb
         tasks_from: before_stop.yml
         rolespec_validate: false
-      # A run that has come this far goes on without a node that it has lost, whose hook would only fail.
-      when: timelock_part.stops and not atlasdb_staged.unreachable | default(false)
+      when: timelock_stops
   rescue:
     - name: Note what went wrong
       ansible.builtin.import_tasks: failure/note.yml

@@ -18,7 +18,7 @@
         atlasdb_run: "{{ timelock_part.run }}"
         timelock_judges: "{{ timelock_part.is_accounted_for }}"
         atlasdb_store: "{{ timelock_settings.view if timelock_settings.view.kind == 'nodes' else {} }}"
-      when: timelock_part.stops
+      when: timelock_stops
 
     # If the store lists its own sessions and there is no fence, connections are checked by the next task instead.
     - name: Put up the fence, and look at the hosts of the store
