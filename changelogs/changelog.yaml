@@ -736,13 +736,14 @@ releases:
       - The health URL may redirect on the same host, and may want a login (``atlasdb_health_login``)
         or headers (``atlasdb_health_headers``). ``atlasdb_health_ca_path`` has its
         certificate verified.
+      - client_config_info - reads a configuration that cannot be written to, and
+        has that among its ``problems``.
       - fleet_plan - the options ``way_out`` and ``choices`` plan each service for
         the procedure that its record chooses.
       - handover_steps filter - the filter, which is for the roles only, no longer
         returns ``by_all``. No role read it.
       - node_info - returns ``restarts``, ``restarted_at``, ``ended``, ``coming``
-        and ``start_timeout``, in ``process`` who else has a port of the service,
-        and in ``switched`` whether that file is still ``in_place``.
+        and ``start_timeout``, and in ``process`` who else has a port of the service.
       - plan - names PostgreSQL's enabled triggers and its ``idle_session_timeout``,
         and refuses a service whose sessions are read-only by default.
       - repair - removes a run's finalizers from the pods of a workload that was deleted.

@@ -49,6 +49,8 @@ class ActionModule(Journalled, Rendering, NodeAction):
         namespace = params["rename_to"]
         rendering = {} if embedded or namespace or params["new_list"] else self.rendering(params, task_vars)
         node = NodeConfig(probe, {key: params[key] for key in CONFIG}, rendering.get("text"))
+        if node.why_unwritable:
+            raise node.why_unwritable
         before = node.read()
         anew = params["anew"] and node.can_be_made_anew
         new = node.anew() if anew else node.transformed(embedded, namespace, params["new_list"])

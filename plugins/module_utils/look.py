@@ -198,7 +198,6 @@ class Switched(Epoch, total=False):
     heritage: Heritage | None  # The environment for a start, without secrets. It stays on the node. [0.3.0]
     held_ticks: int  # Since when the hold had lain there untouched. [0.4.0]
     log_marks: Any  # ``Marks`` of node/failed_start/logs.py, as a list. It stays on the node. [0.4.0]
-    in_place: bool  # Whether the node still has that file. It is read, and not stored. [0.5.0]
 
 
 class Writable(TypedDict, total=False):

@@ -181,7 +181,7 @@ switched:
   description:
     - The last switch or put-back of a file by this collection, or null.
     - C(how) is C(switched) (to TimeLock), C(reversed) (from TimeLock) or C(put back). C(sha256) is the hash of the file
-      put in place, and C(in_place) says whether the node still has it.
+      put in place.
     - C(was_running) and C(seen) describe the service before the hold that this switch ended.
     - C(embedded) has the hashes of the files before the last switch to TimeLock.
     - The other keys are C(epoch), C(run_id), C(boot_id), C(ticks) and C(held_ticks).

@@ -57,6 +57,7 @@ class NodeConfig:
         self._options = options
         self._rendered = rendered
         self._refuse_unreadable(files)
+        self.why_unwritable = self._why_unwritable(files)
         self._names = files["install"]["path"], (files["runtime"] or {}).get("path", "")
         content = probe["kept_content_b64"] if self.held else files["install"]["content_b64"]
         self.install = text_of(content, self._names[0])
@@ -102,9 +103,13 @@ class NodeConfig:
             if found["is_symlink"] or found["is_mount"]:
                 what = "a symbolic link" if found["is_symlink"] else "a mount point"
                 raise Refusal("hold-impossible", f"{found['path']} is {what}.")
-            if not found["writable"]["ok"]:
-                writable = found["writable"]
-                raise Refusal("config-not-writable", f"{found['path']}: {writable['detail']}.", writable.get("do"))
+
+    @staticmethod
+    def _why_unwritable(files: ConfigFiles) -> Refusal | None:
+        for found in filter(None, (files["install"], files["runtime"])):
+            if not (writable := found["writable"])["ok"]:
+                return Refusal("config-not-writable", f"{found['path']}: {writable['detail']}.", writable.get("do"))
+        return None
 
     def read(self, planned: Transformed | None = None) -> ClientConfig:
         """The parsed configuration: the current one, or the ``planned`` one if given."""
@@ -223,6 +228,7 @@ def describe(probe: NodeInfo, options: dict, rendered: str | None = None) -> Nod
     }
     try:
         node = NodeConfig(probe, options, rendered)
+        look["problems"] += [fault_of(node.why_unwritable)] if node.why_unwritable else []
         look["digest"] = node.digest()
         config = node.read()
         look["kvs"] = config.kvs

@@ -80,7 +80,7 @@ def look(
         "restarted_while_held": marker is not None and node.probe.is_restarted(seen, marker["seen"]),
         "seen_before": bool(before["pids"]),
         "staged": staging.read_about(node.install),
-        "switched": switching.public(node.install, record),
+        "switched": switching.public(record),
         "as_switched": switching.is_done(node.install, record, (switching.SWITCHED,), None),
         "epoch": read_epoch(node.install),
         "process": {

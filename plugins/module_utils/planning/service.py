@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from types import ModuleType
 from typing import Iterable, cast
 
@@ -15,10 +16,11 @@ from . import sides
 from .checks import first_start, node_checks, store_checks, timelock_checks, wall_clock_checks
 from .checks.configuration_checks import is_on_another_timelock, lists_of_servers
 from .checks.manual_migration import needed_repair, requested_repair
+from .checks.reach_checks import check_nodes_reach_timelock
 from .checks.timestamp_source_checks import find_drift, note_rewritten_at_start
 from .checks.workloads import check_workloads
 from .course import GO_BACK, MIGRATE, MOVES, NEW, NEW_LIST, REFUSED, REHEARSE, RENAME, REVERSE, ROLLING, START, Course
-from .facts import Request, Service
+from .facts import Findings, Request, Service
 from .node_state import NodeState
 from .nodes import HELD
 from .procedures import migrate, new_service, put_back, rehearsal, rename, rollback as reverse, server_list
@@ -43,6 +45,7 @@ def plan_service(service: Service, inventory_refusals: Iterable[Refusal | str]) 
     procedure = procedure_for(service.request)
     present, course = sides.without_absent(service, procedure.course)
     findings = [finding for check in (check_workloads, *procedure.CHECKS) for finding in check(present, course)]
+    findings += _shown_by_absent(service, present, procedure, findings)
     by_inventory = list(inventory_refusals)
     sound = service.state is not None and not _unsound([*by_inventory, *findings])
     refusals = _once([*by_inventory, *node_checks.check_nodes_ready(present, course, sound), *findings])
@@ -64,6 +67,21 @@ def plan_service(service: Service, inventory_refusals: Iterable[Refusal | str]) 
         refusals=[refusal.result() for refusal in refusals], drifted=[one.result() for one in drifted], notes=notes
     )
     return _with_procedure(_with_run(plan, present, course, todo), service, present)
+
+
+def _shown_by_absent(service: Service, present: Service, procedure: ModuleType, findings: Findings) -> list[Refusal]:
+    """The refusals, besides those among the ``findings``, that come up with the absent nodes whose files were read.
+
+    Such a node need not be ready, or reach TimeLock. What its files, its process and its epoch show still counts.
+    """
+    unread = tuple(node.name for node in service.nodes if node.name in present.absent and not node.config)
+    if len(unread) == len(present.absent):
+        return []
+    read = replace(service, nodes=tuple(node for node in service.nodes if node.name not in unread), absent=unread)
+    course, known = procedure.course(read), {one.code for one in findings if isinstance(one, Refusal)}
+    checks = [check for check in procedure.CHECKS if check is not check_nodes_reach_timelock]
+    found = [finding for check in checks for finding in check(read, course)]
+    return [one for one in found if isinstance(one, Refusal) and one.code not in known]
 
 
 def _todo(request: Request, course: Course) -> str:

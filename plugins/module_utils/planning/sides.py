@@ -16,7 +16,6 @@ from dataclasses import replace
 from ..bound import ACTIVE
 from ..refusal import Refusal
 from .ansible_errors import unread_host
-from .checks.configuration_checks import check_nodes_agree
 from .checks.first_start import has_ended
 from .checks.node_checks import check_nodes_ready
 from .checks.reach_checks import check_nodes_reach_timelock
@@ -44,21 +43,27 @@ def goal_of(service: Service) -> str:
 
 def sides_now(service: Service) -> dict[str, str]:
     """Where each node may live. Only the record knows what a held node was told, and may still obey."""
-    return {node.name: _side_now(service, node) for node in service.nodes}
+    sides = {node.name: _side_now(service, node) for node in service.nodes}
+    # A side names no cluster. The same namespace of another one has a counter of its own.
+    if service.record.document.get("servers") and not service.same_cluster:
+        return {name: side if side in (HELD, EMBEDDED) else UNKNOWN for name, side in sides.items()}
+    return sides
 
 
 def _side_now(service: Service, node: Node) -> str:
+    if _may_start_unseen(service, node):
+        return UNKNOWN
     # All were gone when TS was read, and none has taken a block since. A later run may have further nodes.
     is_handed_over = service.invalidated and service.record.is_ts(service.store["backup"]) and not has_ended(service)
     is_unnoted = service.request.direction == MIGRATE and _relies_on_record(service) and not service.sides_on_record
-    if is_handed_over and is_unnoted and not _belies(service, node, UNKNOWN):
+    if is_handed_over and is_unnoted:
         return goal_of(service)
     noted = service.sides_on_record.get(node.name, goal_of(service) if _has_arrived(service, node) else UNKNOWN)
     # Unless a rollback has proved it gone, such a node may have a block from before the invalidation.
     if noted == EMBEDDED and not service.live and service.record.began != REVERSE:
         noted = UNKNOWN
     if not node.config:
-        return UNKNOWN if _belies(service, node, noted) else noted
+        return noted
     own = side_of(node)
     if node.mode == HELD:
         return noted if node.is_held_and_down else own if noted in (HELD, own) and _is_in_use(service, own) else UNKNOWN
@@ -71,15 +76,15 @@ def _is_in_use(service: Service, side: str) -> bool:
     return service.live if side == EMBEDDED else service.invalidated
 
 
-def _belies(service: Service, node: Node, noted: str) -> bool:
-    """Whether a node that has answered, though its configuration was not read, is not as the record has it.
+def _may_start_unseen(service: Service, node: Node) -> bool:
+    """Whether a node that has answered has a file that was not read, and that no run can replace with a hold.
 
-    A namespace that is left behind still answers. So only a hold, or the last run's switch, keeps a node from it.
+    Of a node with a marker only the kept file is read. One of a finished service that has no file cannot start at all.
     """
-    leaves_namespace = service.record.began in (REVERSE, RENAME) and noted == goal_of(service)
-    is_switched = node.switched.get("in_place") and node.switched.get("epoch") == service.record.epoch
-    needs_hold = noted == HELD or node.hold or (leaves_namespace and not is_switched)
-    return bool(node.probe and needs_hold) and not node.is_held_and_down
+    is_unread = not node.config or bool(node.hold and why_absent(node))
+    codes = [one["code"] for one in node.facts.get("problems") or []]
+    has_no_file = codes == ["config-missing"] and not (node.running or service.record.unfinished)
+    return is_unread and bool(node.probe) and not (node.is_held_and_down or has_no_file)
 
 
 def is_open(service: Service) -> bool:
@@ -118,10 +123,7 @@ def why_absent(node: Node) -> Refusal | None:
     """Why no run can work on ``node``, if the cause lies with its host or its disk."""
     if node.facts.get("unreachable") or (node.facts.get("failed") and node.facts.get("code") in (None, NOT_WRITABLE)):
         return unread_host(node.name, node.facts)
-    problems = [] if node.config else node.facts.get("problems") or []
-    if [one["code"] for one in problems] == [NOT_WRITABLE]:
-        return node.refusal(problems[0])
-    return None
+    return next((node.refusal(one) for one in node.facts.get("problems") or [] if one["code"] == NOT_WRITABLE), None)
 
 
 def accounted_for(service: Service) -> list[str]:
@@ -135,7 +137,7 @@ def accounted_for(service: Service) -> list[str]:
 
 
 def without_absent(service: Service, course_of: Callable[[Service], Course]) -> tuple[Service, Course]:
-    """The service as its plan is checked, and the run's course.
+    """The service as a run works on it, and the run's course.
 
     The nodes that no run can work on are left out, if another one can be started without them. An unfinished run
     starts it at its goal, or else where the service was. Otherwise they stay in, and the plan refuses them.
@@ -166,12 +168,7 @@ def without_absent(service: Service, course_of: Callable[[Service], Course]) -> 
 
 
 def _unfit(service: Service, course: Course) -> dict[str, Refusal]:
-    """The nodes that are down and need no new proof, and that the plan would refuse for a cause of their own.
-
-    There are none if the nodes' files disagree, which the plan must see: the first one says what the goal is.
-    """
-    if check_nodes_agree(service, course):
-        return {}
+    """The nodes that are down and need no new proof, and that the plan would refuse for a cause of their own."""
     proved = service.names if _stays_on_timelock(service) else accounted_for(service)
     found = {}
     for node in service.nodes:

@@ -21,7 +21,7 @@ def test_a_node_that_has_gone_down_with_the_file_of_a_run_is_proved_gone_and_is_
     done(host.offline())
     done(host.online("embedded" if how == "put back" else "timelock"))
     info = done(ended(host).info())
-    assert info["seen_before"] and info["switched"]["how"] == how and info["switched"]["in_place"]
+    assert info["seen_before"] and info["switched"]["how"] == how
     assert done(host.offline(**NEWER))["proofs"][1]["seen_before"] and done(host.info())["seen_before"]
     assert done(host.online("kept", **NEWER))["started"] and host.is_serving()
 

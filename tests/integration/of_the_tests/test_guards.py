@@ -570,11 +570,14 @@ GUARDS = {
     "ts_speaks_only_for_the_nodes_of_its_own_migration": Guard(
         "planning/sides.py", " and not has_ended(service)", f"{PLAN}/test_sides.py", "",
     ),
-    "a_node_that_leaves_a_namespace_is_held_or_switched": Guard(
-        "planning/sides.py", "service.record.began in (REVERSE, RENAME)", f"{PLAN}/test_sides.py", "False",
+    "an_absent_node_has_no_unread_file_to_start_with": Guard(
+        "planning/sides.py", "if _may_start_unseen(service, node):", f"{PLAN}/test_sides.py", "if False:",
     ),
-    "an_unfit_node_does_not_say_which_side_is_the_goal": Guard(
-        "planning/sides.py", "if check_nodes_agree(service, course):", f"{PLAN}/test_sides.py", "if False:",
+    "an_absent_node_is_on_the_same_cluster": Guard(
+        "planning/sides.py", "not service.same_cluster", f"{PLAN}/test_sides.py", "False",
+    ),
+    "an_absent_node_is_checked_as_far_as_it_was_read": Guard(
+        "planning/service.py", "len(unread) == len(present.absent)", f"{PLAN}/test_sides.py", "True",
     ),
     "the_next_node_to_try_has_its_side_on_record": Guard(
         "procedures/standing.py", ", *given.serving_first.next", f"{UNITS}/procedures/test_standing.py", "",

@@ -30,10 +30,9 @@ def read_record(beside: Beside) -> Switched | None:
     return disk.read_json(beside.switched, _KEYS)
 
 
-def public(beside: Beside, record: Switched | None) -> Switched | None:
-    """The record without what stays on the node, and with whether its file is still ``in_place``."""
-    told = record and {key: value for key, value in record.items() if key not in ("log_marks", "heritage")}
-    return told and {**told, "in_place": is_done(beside, record, (SWITCHED, REVERSED, PUT_BACK), None)}
+def public(record: Switched | None) -> Switched | None:
+    """The record without what stays on the node."""
+    return record and {key: value for key, value in record.items() if key not in ("log_marks", "heritage")}
 
 
 def note(beside: Beside, more: Switched) -> None:

@@ -106,30 +106,41 @@ def test_the_record_speaks_for_a_node_that_cannot_be_reached(states, store, reco
     assert course_of(plan(states, store, record, asked)) == course
 
 
+def turn_read_only(look):
+    look["problems"] = [{"code": "config-not-writable", "found": "It is read-only."}]
+
+
 @pytest.mark.parametrize(("is_intact", "course"), [(True, ON), (False, REFUSED)])
-def test_so_it_does_for_one_that_cannot_be_written_to_unless_its_hold_is_seen_to_be_gone(is_intact, course):
-    def make_read_only(looks):
-        looks[2].update(config=None, problems=[{"code": "config-not-writable", "found": "It is read-only."}])
+@pytest.mark.parametrize("state", ["held", "held timelock"])
+def test_so_it_does_for_one_that_cannot_be_written_to_unless_its_hold_is_seen_to_be_gone(state, is_intact, course):
+    def change(looks):
+        turn_read_only(looks[2])
         looks[2]["probe"]["hold_intact"] = is_intact
 
-    assert course_of(plan(("held",) * 3, INVALIDATED, noted(HELD, HELD, HELD), change=make_read_only)) == course
+    assert course_of(plan(("held", "held", state), INVALIDATED, noted(HELD, HELD, HELD), change=change)) == course
 
 
-@pytest.mark.parametrize("code", ["config-missing", "config-invalid", "hold-impossible", "config-not-writable"])
+@pytest.mark.parametrize("code", ["config-missing", "config-invalid", "hold-impossible"])
 @pytest.mark.parametrize(
-    ("epoch", "in_place", "course"), [(None, None, REFUSED), (1, True, REFUSED), (3, False, REFUSED), (3, True, ON)]
+    ("state", "record", "asked"),
+    [
+        ("held timelock", {**REVERSE, **noted(OLD, OLD, OLD)}, REVERSE),
+        ("held timelock", {**RENAMING, **noted(SHOP, SHOP, SHOP)}, RENAME),
+        ("timelock down seen", MIGRATED, NEW_LIST),
+    ],
 )
-@pytest.mark.parametrize(("record", "asked", "goal"), [(REVERSE, REVERSE, OLD), (RENAMING, RENAME, SHOP)])
-def test_a_namespace_is_left_without_an_unread_node_that_has_no_hold_only_if_the_last_run_has_switched_it(
-    record, asked, goal, epoch, in_place, course, code
-):
+def test_no_node_is_started_beside_one_that_has_no_hold_and_a_file_that_nobody_has_read(state, record, asked, code):
     def deploy_another_release(looks):
         looks[2].update(config=None, kvs=None, problems=[{"code": code, "found": "It cannot be read."}])
-        switched = epoch and {"epoch": epoch, "in_place": in_place}
-        looks[2]["probe"].update(hold=None, hold_intact=False, switched=switched)
+        looks[2]["probe"].update(hold=None, hold_intact=False)
 
-    record = {**record, **noted(goal, goal, goal)}
-    assert course_of(plan(("held timelock",) * 3, INVALIDATED, record, asked, deploy_another_release)) == course
+    course = ON if (record, code) == (MIGRATED, "config-missing") else REFUSED
+    assert course_of(plan((state,) * 3, INVALIDATED, record, asked, deploy_another_release)) == course
+
+
+def test_no_node_is_started_on_another_cluster_than_the_one_that_a_lost_node_was_given():
+    record = {**noted(HELD, HELD, ORDERS), "servers": ["https://192.0.2.1:8421"]}
+    assert plan(EMBEDDED_HELD, INVALIDATED, record)["sides"] == dict(zip(NAMES, (HELD, HELD, "unknown"), strict=True))
 
 
 def lose_route(look):
@@ -151,19 +162,39 @@ def test_a_node_that_is_down_and_would_not_start_keeps_no_other_down_unless_all_
     assert plan((state,) * 3, INVALIDATED, record, asked, lambda looks: [*map(fault, looks)])["todo"] == "refused"
 
 
+def use_another_cluster(look):
+    look["config"]["timelock"] = {"servers": ["https://192.0.2.1:8421"]}
+
+
+def obey_a_later_run(look):
+    look["probe"]["epoch"] = {"service": "orders", "epoch": 5, "run_id": "later"}
+
+
+OPEN, RENAMED = noted(ORDERS, ORDERS, ORDERS, open=ORDERS), {**MIGRATED, **RENAMING, "namespace": "shop"}
+
+
 @pytest.mark.parametrize("place", range(3))
+@pytest.mark.parametrize("fault", [lose_trust_store, turn_read_only])
 @pytest.mark.parametrize(
-    ("odd", "others", "record", "asked"),
+    ("odd", "oddity", "others", "record", "asked"),
     [
-        ("timelock down seen", "timelock down seen shop", {**MIGRATED, **RENAMING, "namespace": "shop"}, NEW_LIST),
-        ("timelock down seen shop", "held", noted(ORDERS, ORDERS, ORDERS, open=ORDERS), None),
-        ("timelock down seen shop", "held", {}, None),
-        ("leader down seen shop", "held timelock", {**REVERSE, **noted(OLD, OLD, OLD)}, REVERSE),
+        ("timelock down seen", None, "timelock down seen shop", RENAMED, NEW_LIST),
+        ("timelock", None, "timelock down seen shop", RENAMED, NEW_LIST),
+        ("timelock down seen shop", None, "held", OPEN, None),
+        ("timelock shop", None, "held", OPEN, None),
+        ("timelock down seen shop", None, "held", {}, None),
+        ("leader down seen shop", None, "held timelock", {**REVERSE, **noted(OLD, OLD, OLD)}, REVERSE),
+        ("timelock down seen", use_another_cluster, "held", OPEN, None),
+        ("held", obey_a_later_run, "held", noted(HELD, HELD, HELD), None),
     ],
 )
-def test_no_node_is_started_beside_an_unfit_one_that_has_another_namespace(odd, others, record, asked, place):
-    states = [odd if number == place else others for number in range(3)]
-    assert plan(states, INVALIDATED, record, asked, lambda looks: lose_trust_store(looks[place]))["todo"] == "refused"
+def test_a_fault_of_a_node_hides_nothing_that_its_files_show(odd, oddity, others, record, asked, fault, place):
+    def codes(*changes):
+        states = [odd if number == place else others for number in range(3)]
+        planned = plan(states, INVALIDATED, record, asked, lambda looks: [one(looks[place]) for one in changes if one])
+        return {one["code"] for one in planned["refusals"]}
+
+    assert set() < codes(oddity) <= codes(oddity, fault)
 
 
 @pytest.mark.parametrize("is_back", [True, False])
