@@ -634,6 +634,8 @@ releases:
         may shut out a login with ``REPLICATION``.
       - A full temporary folder on a node is named as that, and not as a wrong Python.
       - A health URL with an IPv6 address and no port is asked at the usual port.
+      - 'A hook that took a service''s first node out of the play by ``meta: end_host``
+        did not keep later waves from beginning.'
       - A link such as ``current`` that a deployment moves during a run is named,
         with the release to point it at. If it moves before the stop, the node is
         not stopped.

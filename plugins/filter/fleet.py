@@ -353,9 +353,12 @@ def failed_services(facts, services, lost, wave=()):
     """The names of localhost's facts that mark the services that this run tried and failed to migrate.
 
     A service also counts if its coordinator is ``lost`` (dropped from the play): no host may be left to set its fact.
-    Services with a host in the present ``wave`` do not count, since all of a wave begin.
+    So does one whose coordinator has not come back from a hook. Services with a host in the present ``wave`` do not
+    count, since all of a wave begin.
     """
     failed = {name for name in facts if re.fullmatch("timelock_failed_[0-9]+", name)}
+    in_hook = [name for name in facts if re.fullmatch("timelock_in_hook_[0-9]+", name) and facts[name]]
+    failed |= {name.replace("in_hook", "failed") for name in in_hook}
     plans = service_plans(services).values() if lost or failed else ()
     failed |= {f"timelock_failed_{one.number}" for one in plans if one.coordinator in lost}
     return sorted(failed - {f"timelock_failed_{one.number}" for one in plans if one.coordinator in wave})

@@ -12,6 +12,15 @@
       ansible.builtin.set_fact:
         "{{ atlasdb_start }}": "{{ atlasdb_started | combine({'after_start': 'they did not end'}) }}"
 
+    # After meta: end_host, later waves would not miss the node, and would run the same hook on every other service.
+    - name: Let later waves know that it has begun
+      ansible.builtin.set_fact:
+        "timelock_in_hook_{{ timelock_planned.number }}": true
+      <<: &for_later_waves
+        delegate_to: localhost
+        delegate_facts: true
+        when: timelock_is_coordinator | default(false)
+
     - name: Do it
       ansible.builtin.include_tasks: "{{ atlasdb_after_start_tasks }}"
       vars: {atlasdb_is_hook: true}
@@ -27,3 +36,8 @@
         atlasdb_said: >-
           {{ 'what it says is hidden (no_log)' if ansible_failed_task.no_log | default(false)
              else ansible_failed_result.msg | default('no reason given', true) }}
+  always:
+    - name: Let later waves know that it has ended
+      ansible.builtin.set_fact:
+        "timelock_in_hook_{{ timelock_planned.number }}": false
+      <<: *for_later_waves

@@ -180,6 +180,8 @@ def test_a_service_whose_first_node_is_lost_to_the_play_is_a_failed_one_though_n
     services = {name: {"number": at, "coordinator": f"{name}-1"} for at, name in enumerate(("orders", "users"))}
     assert fleet.failed_services({}, services, ["orders-1", "users-2"]) == ["timelock_failed_0"]
     assert fleet.failed_services({"timelock_failed_0": True}, services, ["orders-1"]) == ["timelock_failed_0"]
+    in_hook = {"timelock_in_hook_0": False, "timelock_in_hook_1": True}
+    assert fleet.failed_services(in_hook, services, []) == ["timelock_failed_1"]
 
 
 def test_where_the_first_node_of_a_service_is_lost_the_verdict_has_what_another_says_and_how_they_were_left():
