@@ -128,9 +128,7 @@ def test_status_alarms_and_another_run_is_refused_and_neither_changes_anything(s
     assert not story.status.ok and not story.again.ok
     assert story.looks[0] == story.looks[1] == story.looks[2]
     assert any(line.startswith(f"{story.revived.name}: config-mixed-active: ") for line in story.status.said())
-    assert any(
-        "config-mixed-active" in line and "say so in timelock_accept_unproven" in line for line in story.again.reasons
-    )
+    assert any("config-mixed-active" in line and "set timelock_accept_unproven" in line for line in story.again.reasons)
 
 
 def test_what_the_refusal_says_ends_it(story):

@@ -44,7 +44,6 @@ def story(lab, tmp_path_factory):
             told.copied = _bounds(services)
         told.after, told.bounds, told.modes = _looks(services), _bounds(services), services.modes()
         services.load(0)
-        same.stop()
         _replace(lab.postgres, original)
         services.load()
         told.second = services.play("migrate.yml", "--limit", older.nodes[0].name)
@@ -73,13 +72,13 @@ def _said(story, service) -> list[str]:
     return [line for line in story.first.verdict if line.startswith(f"{service.name}: ")]
 
 
-def test_a_store_at_an_earlier_position_is_refused_and_the_service_put_back_as_it_was(story):
+def test_a_store_at_an_earlier_position_is_refused_and_no_node_starts_that_the_later_store_has_as_held(story):
     service = story.same
     assert story.copied[service] == story.ts[service]
     said = _said(story, service)
     assert any("in step 'invalidate': kvs-identity: " in line and "earlier than" in line for line in said), said
-    assert any(line.startswith(f"{service.name}: put back: ") for line in said), said
-    assert story.modes[service.nodes[0].name] == "embedded"
+    assert any("no node was put back, since the record says that they are held" in line for line in said), said
+    assert story.modes[service.nodes[0].name] is None
     assert story.after[service]["database"] == story.held[service]["database"]
 
 

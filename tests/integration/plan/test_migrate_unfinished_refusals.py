@@ -64,10 +64,10 @@ class Unfinished:
         store.write_bound(store.bound() - 1)
         return "an earlier run has recorded the higher timestamp"
 
-    def a_group_that_lost_a_node(self, service: Service) -> str:
-        _kept, lost = service.nodes
-        self._change(service, lambda group: group["hosts"].pop(lost.name))
-        return lost.name
+    def a_group_with_another_node(self, service: Service) -> str:
+        _kept, old = service.nodes
+        self._change(service, lambda group: group["hosts"].update({f"{old.name}-new": group["hosts"].pop(old.name)}))
+        return f"{old.name}-new"
 
     def a_hold_that_was_overwritten(self, service: Service) -> str:
         (node,) = service.nodes
@@ -116,7 +116,7 @@ class Unfinished:
 
 UNFINISHED = {
     Unfinished.a_bound_that_went_down: ("bound-below-record", 1),
-    Unfinished.a_group_that_lost_a_node: ("inventory-changed", 2),
+    Unfinished.a_group_with_another_node: ("inventory-changed", 2),
     Unfinished.a_hold_that_was_overwritten: ("hold-impossible", 1),
     Unfinished.a_database_under_the_same_name: ("kvs-identity", 1),
     Unfinished.a_standby_that_was_promoted: ("kvs-identity", 1),
