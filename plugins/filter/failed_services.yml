@@ -7,8 +7,8 @@ DOCUMENTATION:
   version_added: 0.1.0
   short_description: For the roles only. The services that this run has tried and not migrated
   description:
-    - Finds the failed services from the facts that a failed step or an unfinished hook leaves on localhost, and from the
-      hosts that dropped out of the play.
+    - Finds the failed services from the facts that a failed step or an unfinished hook leaves on localhost, and from
+      the hosts that dropped out of the play.
   positional: services, lost, wave
   options:
     _input:
