@@ -16,10 +16,9 @@
     - name: Let later waves know that it has begun
       ansible.builtin.set_fact:
         "timelock_in_hook_{{ timelock_planned.number }}": true
-      <<: &for_later_waves
-        delegate_to: localhost
-        delegate_facts: true
-        when: timelock_is_coordinator | default(false)
+      delegate_to: localhost
+      delegate_facts: true
+      when: timelock_is_coordinator | default(false)
 
     - name: Do it
       ansible.builtin.include_tasks: "{{ atlasdb_after_start_tasks }}"
@@ -40,4 +39,6 @@
     - name: Let later waves know that it has ended
       ansible.builtin.set_fact:
         "timelock_in_hook_{{ timelock_planned.number }}": false
-      <<: *for_later_waves
+      delegate_to: localhost
+      delegate_facts: true
+      when: timelock_is_coordinator | default(false)
