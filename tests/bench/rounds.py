@@ -40,7 +40,7 @@ ADDRESSES = [f"127.0.1.{number}" for number in range(1, 4)]
 NODES_OF_A_PLANNED_SERVICE = 4
 TAIL_LINES = 40
 SHARE_SECONDS = 5
-"""The processor's time is read once a second, which tells nothing of how less than this is shared."""
+"""The lab's share needs at least this much processor time, since that is read only once a second."""
 UNWATCHED = Figures(0, 0, 0, {})
 
 _NUMBERS = itertools.count(1)

@@ -79,7 +79,8 @@ def _is_in_use(service: Service, side: str) -> bool:
 def _may_start_unseen(service: Service, node: Node) -> bool:
     """Whether a node that has answered has a file that was not read, and that no run can replace with a hold.
 
-    Of a node with a marker only the kept file is read. One of a finished service that has no file cannot start at all.
+    The plan reads only the kept file of a node that a run has held. A node whose file is missing cannot start, so it
+    does not count while no run is unfinished.
     """
     is_unread = not node.config or bool(node.hold and why_absent(node))
     codes = [one["code"] for one in node.facts.get("problems") or []]

@@ -101,7 +101,7 @@ timelock_awaits_put_back: >-
   {{ timelock_has_failed and timelock_coordinator in ansible_play_hosts
      and timelock_of_coordinator.timelock_left | default(none) is falsy }}
 
-# A run that has passed its first step goes on without a node that it has lost there: its hook would only fail.
+# A node that was lost in the first step gets neither its hook, which would fail, nor its stop.
 timelock_stops: "{{ timelock_part.stops and not atlasdb_staged.unreachable | default(false) }}"
 # The coordinator's steps name the nodes that may start: see module_utils/planning/starts.py.
 timelock_starts_first: "{{ inventory_hostname in timelock_of_coordinator.timelock_read_back.nodes | default([]) }}"
