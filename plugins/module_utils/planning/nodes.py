@@ -125,6 +125,12 @@ class Node:
         return self.config.get("mode")
 
     @property
+    def has_no_file(self) -> bool:
+        """Whether its install configuration is seen to be gone. The service may read one that Ansible may not."""
+        codes = [one["code"] for one in self.facts.get("problems") or []]
+        return codes == ["config-missing"] and not self.probe.get("same_file")
+
+    @property
     def own_mode(self) -> str | None:
         return self.config["shared"]["mode"] if self.config else None
 

@@ -83,9 +83,8 @@ def _may_start_unseen(service: Service, node: Node) -> bool:
     does not count while no run is unfinished.
     """
     is_unread = not node.config or bool(node.hold and why_absent(node))
-    codes = [one["code"] for one in node.facts.get("problems") or []]
-    has_no_file = codes == ["config-missing"] and not (node.running or service.record.unfinished)
-    return is_unread and bool(node.probe) and not (node.is_held_and_down or has_no_file)
+    cannot_start = node.has_no_file and not (node.running or service.record.unfinished)
+    return is_unread and bool(node.probe) and not (node.is_held_and_down or cannot_start)
 
 
 def is_open(service: Service) -> bool:

@@ -120,6 +120,7 @@ def test_so_it_does_for_one_that_cannot_be_written_to_unless_its_hold_is_seen_to
     assert course_of(plan(("held", "held", state), INVALIDATED, noted(HELD, HELD, HELD), change=change)) == course
 
 
+@pytest.mark.parametrize("file", [None, "boot:1:2"])
 @pytest.mark.parametrize("code", ["config-missing", "config-invalid", "hold-impossible"])
 @pytest.mark.parametrize(
     ("state", "record", "asked"),
@@ -129,12 +130,12 @@ def test_so_it_does_for_one_that_cannot_be_written_to_unless_its_hold_is_seen_to
         ("timelock down seen", MIGRATED, NEW_LIST),
     ],
 )
-def test_no_node_is_started_beside_one_that_has_no_hold_and_a_file_that_nobody_has_read(state, record, asked, code):
+def test_no_node_is_started_beside_one_that_has_no_hold_and_a_file_that_nobody_has_read(state, record, asked, code, file):
     def deploy_another_release(looks):
         looks[2].update(config=None, kvs=None, problems=[{"code": code, "found": "It cannot be read."}])
-        looks[2]["probe"].update(hold=None, hold_intact=False)
+        looks[2]["probe"].update(hold=None, hold_intact=False, same_file=file)
 
-    course = ON if (record, code) == (MIGRATED, "config-missing") else REFUSED
+    course = ON if (record, code, file) == (MIGRATED, "config-missing", None) else REFUSED
     assert course_of(plan((state,) * 3, INVALIDATED, record, asked, deploy_another_release)) == course
 
 
