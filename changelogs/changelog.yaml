@@ -646,6 +646,8 @@ releases:
       - A password that a host has refused, for ``become`` or for ssh, is sent once
         in a run. It was sent four times, which locks an account. A time-out of ``become``
         is named as one.
+      - A pooler is noticed although one of its sessions has by chance the source
+        port of a connection of a node. The plan took that node for a direct client.
       - A printed command keeps the SSH options, ``--forks``, ``--timeout``, ``--module-path``
         and ``-e`` of the call, and an inventory or a user from the environment. A
         value that may be a secret is left out, and the line above the command names

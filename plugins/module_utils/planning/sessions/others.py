@@ -40,7 +40,7 @@ def check_no_node_is_ignored(service: Service) -> Refusal | None:
     """
     if not is_postgres(service):
         return None
-    hidden = not_among(at_the_database(service), service.nodes)
+    hidden = not_among(at_the_database(service), service.nodes, service.store)
     ends = local_ends_of(*hidden)
     theirs: list[SessionName] = [one for one in service.store.get("ignored", []) if end_of(one) in ends]
     names = _names(service)
@@ -128,7 +128,7 @@ def _others(service: Service, course: Course) -> list[Session]:
     known = AddressSet([*service.request.known_clients, *sum(service.request.other_clients.values(), [])])
     sessions = [one for one in service.store["sessions"] if "at" not in one or one["address"] not in known]
     others = [one for one in sessions if not any(_may_be_of(node, one, service) for node in nodes)]
-    hidden = not_among(service.store["sessions"], nodes)
+    hidden = not_among(service.store["sessions"], nodes, service.store)
     if not hidden:
         return others
     logins = {name["user"] for name in _names(service)}

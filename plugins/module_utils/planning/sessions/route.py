@@ -51,6 +51,11 @@ _UNKNOWN_AGE = 60.0
 _SHARE = 0.75
 """A list has more than this share of the nodes' connections. Not all: a pool may have closed some since the probe."""
 
+_BEYOND_CHANCE = 4
+"""Linux gives one source port to connections with different destinations, so a pooler's session may have that of a
+node's socket. Sockets that do not lead to the server's port must match this often, or for half of the node's pool.
+"""
+
 _NO_POOLER_SEEN = "The unfinished run left the clients behind a pooler to its fence, and there is no fence any more."
 
 
@@ -78,7 +83,7 @@ def follow_nodes_to_store(
     store = {**store, "view": {**store["view"], "names": names}}
     of_pods: StoreLook = {"pod_sockets": sockets_of_pods(store, nodes)}
     nodes = [with_sockets(node, of_pods) for node in nodes]
-    hidden = not_among(store["sessions"], [node for node in nodes if node.running and node.config])
+    hidden = not_among(store["sessions"], [node for node in nodes if node.running and node.config], store)
     probes = [probe for probe in probes if probe.get("pooler")]
     record = OnRecord(store.get("record") or {})
     shows_no_route = record.unfinished and not all(map(connections, nodes))
@@ -182,10 +187,17 @@ def local_ends_of(*nodes: Node) -> set[End]:
     return {split(pair["local"]) for node in nodes for pair in node.process.sockets}
 
 
-def not_among(sessions: Iterable[Session], nodes: Iterable[Node]) -> list[Node]:
-    """The ``nodes`` of whose sockets none is one of the ``sessions``."""
+def not_among(sessions: Iterable[Session], nodes: Iterable[Node], store: StoreLook) -> list[Node]:
+    """The ``nodes`` that the ``sessions`` of ``store`` do not show by their own sockets."""
     told = set(map(end_of, sessions))
-    return [node for node in nodes if not local_ends_of(node) & told]
+    ports = {split(end)[1] for end in store.get("server", {}).get("straight", ())}
+
+    def is_shown(node: Node) -> bool:
+        leading_to = [split(pair["remote"])[1] for pair in node.process.sockets if split(pair["local"]) in told]
+        is_no_chance = len(leading_to) >= min(_BEYOND_CHANCE, len(connections(node)) / 2)
+        return any(port in ports or is_no_chance for port in leading_to)
+
+    return [node for node in nodes if not is_shown(node)]
 
 
 def is_newer(session: Session, node: Node, store: StoreLook) -> bool:

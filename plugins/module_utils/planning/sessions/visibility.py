@@ -263,7 +263,8 @@ def nodes_without_session(service: Service) -> list[str]:
         return [node.name for node in unfenced if not _leading_to(endpoints, node.process.connected)]
     if is_postgres(service):
         shown = [] if check_no_node_is_ignored(service) else service.store.get("shown", [])
-        return [node.name for node in not_among(at_the_database(service), nodes) if node.name not in shown]
+        hidden = not_among(at_the_database(service), nodes, service.store)
+        return [node.name for node in hidden if node.name not in shown]
     seen = set(map(end_of, service.store["sessions"]))
     return [
         node.name

@@ -114,6 +114,32 @@ def test_a_pooler_on_each_node_is_asked_for_by_the_names_of_the_nodes():
     assert refusal["do"].startswith("Put orders-1, orders-2, orders-3 into the group postgres_poolers")
 
 
+POOL = [f"10.0.0.1:{port}" for port in range(5000, 5012)]
+
+
+def node_with_a_pool(through, size):
+    node = nodes(through)[0]
+    node["look"]["probe"]["process"]["sockets"] = [{"local": end, "remote": through} for end in POOL[:size]]
+    return node
+
+
+@pytest.mark.parametrize("ends", [POOL[:1], POOL[:3], ["10.0.0.1:7000"]])
+def test_a_pooler_is_noticed_although_its_sessions_have_source_ports_that_the_node_has_too(ends):
+    beside = "10.0.0.1:6432"
+    node, sessions = node_with_a_pool(beside, 8), list(map(session, ends))
+    node["look"]["probe"]["process"]["sockets"].append({"local": "10.0.0.1:7000", "remote": "10.0.0.2:8080"})
+    assert codes(plan([node], sessions)) == ["probe-blind"]
+    assert in_the_way(plan([node], sessions, host([*POOL[:8], "10.0.8.8:1"], ends, beside))) == ["10.0.8.8:1"]
+
+
+@pytest.mark.parametrize(
+    ("through", "size", "shown"),
+    [(DATABASE, 12, 1), ("10.0.9.1:15432", 1, 1), ("10.0.9.1:15432", 4, 2), ("10.0.9.1:15432", 12, 4)],
+)
+def test_a_part_of_its_pool_shows_a_node_also_where_the_servers_port_is_translated(through, size, shown):
+    assert in_the_way(plan([node_with_a_pool(through, size)], list(map(session, POOL[:shown])))) == []
+
+
 def test_a_node_on_the_poolers_own_host_that_goes_past_it_is_not_taken_for_the_pooler():
     opened_since_the_look = session("10.0.5.1:41001", application="", seconds=2.0)
     sessions = [*IDLE, opened_since_the_look, session("10.0.5.1:41002")]
