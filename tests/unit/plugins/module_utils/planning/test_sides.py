@@ -130,7 +130,7 @@ def test_so_it_does_for_one_that_cannot_be_written_to_unless_its_hold_is_seen_to
         ("timelock down seen", MIGRATED, NEW_LIST),
     ],
 )
-def test_no_node_is_started_beside_one_that_has_no_hold_and_a_file_that_nobody_has_read(state, record, asked, code, file):
+def test_no_node_is_started_beside_one_without_a_hold_whose_file_nobody_has_read(state, record, asked, code, file):
     def deploy_another_release(looks):
         looks[2].update(config=None, kvs=None, problems=[{"code": code, "found": "It cannot be read."}])
         looks[2]["probe"].update(hold=None, hold_intact=False, same_file=file)
