@@ -682,6 +682,8 @@ releases:
         with a quorum, did not come up again.
       - Kubernetes - a ``kuberc`` changes no call, and ``$$`` and ``$(NAME)`` in ``env``
         are read as the kubelet reads them.
+      - Kubernetes - a full quota or an admission rule was answered with the advice
+        to get more rights. The message now names the quota.
       - Kubernetes - the waits follow the workload's grace period, probes, init containers
         and order of pods. Only the service's own container fails a start, and a first
         pod that crashes keeps no other down.
@@ -707,6 +709,9 @@ releases:
         one that it needs, and warns if only a later rollback would fail.
       - A rollback goes on without a held node that cannot get its embedded file,
         or was added after the migration. That node stays held.
+      - A run puts no node back that its record calls held, unless it can change that
+        record. So nodes stay held if a copy of the store has taken its place. See
+        'The store is another one' in the runbook.
       - A run takes less of the controller's processor, which shortens the plan of
         a large fleet and the outage of a wide service.
       - An unfinished run goes on without a node that cannot be reached or written

@@ -435,8 +435,8 @@ The nodes and their proofs:
 
 Workloads on Kubernetes:
   workload-denied: |
-    The login lacks a right, which the message names, or is not logged in. During a run, an admission policy of the
-    cluster may also deny a change.
+    The login lacks a right, which the message names, or is not logged in. During a run, an admission policy may also
+    deny a change, or a quota have no room for the run's Secret.
   workload-managed: |
     Something would undo the hold: an operator that owns the workload or its configuration, or Argo CD, Flux, KEDA,
     External Secrets or Config Sync. Pause such a tool, and name it in `atlasdb_kubernetes_paused`.

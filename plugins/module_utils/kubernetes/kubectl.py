@@ -28,8 +28,11 @@ _SECONDS = 30
 _AS_JSON = ("--output=json", "--show-managed-fields")
 _CHANGED = re.compile(r"\((Conflict|AlreadyExists|NotFound)\)|object has been modified|no new finalizers")
 _DENIED = re.compile(r"[Ff]orbidden|Unauthorized|must be logged in|[Ii]nvalid|BadRequest|denied the request")
+_NO_RIGHT = re.compile(r"cannot \w+ resource|Unauthorized|must be logged in")
+_NO_ROOM = re.compile(r"exceeded quota: [a-z0-9.-]+")
 _QUOTES_OBJECT = re.compile(r"(map\[|[{]|\[\]byte).*", re.DOTALL)
 _REACH_IT = "See that kubectl reaches the cluster from here, and check atlasdb_kubernetes_context."
+_ADMIT_IT = "Have the cluster's administrator raise the quota, or make an exception in the rule that rejects this."
 
 
 class Unsettled(Refusal):
@@ -141,11 +144,11 @@ def _failure(call: str, printed: str, given: Object | None) -> Refusal:
     """The API and its webhooks may quote what they were ``given``, in any spelling. So little is told of data."""
     said = _QUOTES_OBJECT.sub("...", (printed.strip().splitlines() or ["no reason given"])[-1])[:400]
     if given and given.keys() & {"data", "binaryData"}:
-        reason = _CHANGED.search(printed) or _DENIED.search(printed)
+        reason = _CHANGED.search(printed) or _NO_ROOM.search(printed) or _DENIED.search(printed)
         said = f"{reason[0] if reason else 'no answer'} (the rest is hidden, since it may quote the configuration)"
     found = f"{call} has failed: {said.rstrip('.')}."
     if _CHANGED.search(printed):
         return Unsettled("config-changed", found, "Find what changes the workload all the time, and pause that.")
     if _DENIED.search(printed) and not printed.startswith("Unable to connect"):
-        return Refusal("workload-denied", found)
+        return Refusal("workload-denied", found, None if _NO_RIGHT.search(printed) else _ADMIT_IT)
     return Unsettled("node-unreachable", found, _REACH_IT)

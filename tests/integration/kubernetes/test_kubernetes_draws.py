@@ -84,6 +84,8 @@ def test_each_drawn_workload_moves_there_and_back_or_is_refused_before_a_pod_sto
             assert run.ok or found, run.tail
             for workload, codes in found.items():
                 assert codes == {refused.get(workload)}, f"{workload.name}{run.tail}"
+                if "workload-denied" in codes:
+                    assert f"exceeded quota: {workload.name}" in " ".join(run.verdict), run.tail
             assert run.reasons or all(one in found for one in wave if one in refused), run.tail
             wave = [one for one in wave if one not in found] if run.reasons else []
 

@@ -167,6 +167,22 @@ def test_an_error_that_quotes_a_secret_is_told_without_it(tmp_path, monkeypatch,
     assert "hunter22" not in f"{raised.value} {(tmp_path / 'line').read_text()}"
 
 
+@pytest.mark.parametrize(
+    ("printed", "found", "do"),
+    [
+        ('(Forbidden): secrets is forbidden: User "a" cannot create resource "secrets"', "Forbidden", "the Role"),
+        ("You must be logged in to the server (Unauthorized)", "must be logged in", "the Role"),
+        ('(Forbidden): secrets "o" is forbidden: exceeded quota: small, requested: secrets=1', "quota: small", "quota"),
+        ('(Forbidden): admission webhook "w" denied the request: hunter22', "Forbidden", "the rule that rejects"),
+    ],
+)
+def test_only_a_login_that_lacks_a_right_is_told_to_get_the_role(printed, found, do):
+    kubectl = Kubectl("", "shop", False, lambda *_call: SimpleNamespace(status=1, words=printed))
+    with pytest.raises(Refusal, match="^workload-denied") as raised:
+        kubectl.create({**SECRET, "data": {"install.yml": "hunter22"}})
+    assert found in raised.value.found and do in raised.value.do and "hunter22" not in str(raised.value)
+
+
 def test_no_preference_of_the_operator_reaches_kubectl(monkeypatch):
     monkeypatch.setenv("KUBERC", "preferences.yml")
     assert run_on_controller(["sh", "-c", "echo $KUBERC"], "", 600).output == "off\n"
