@@ -48,9 +48,8 @@ def story(lab, tmp_path_factory):
         _forget_who_it_is(other)
         cluster.start()
         told.other = _found_before_invalidation(services, cluster, other)
-        services.await_more_timestamps()
         told.refused = services.refused(asked=(service.name,))
-        told.last = services.play("migrate.yml", "-e", "timelock_accept_identity='brought to another cluster'")
+        told.last = services.play("resume.yml", "-e", "timelock_accept_identity='brought to another cluster'")
         yield told
 
 
@@ -108,7 +107,8 @@ def test_another_cluster_with_the_same_in_it_is_refused_and_not_invalidated(stor
     said = _said(story, seen.run)
     assert seen.found == seen.before
     assert any("in step 'invalidate': kvs-identity: " in line and "its nodes are" in line for line in said), said
-    assert (seen.store[0], seen.mode) == (ACTIVE, "embedded")
+    assert any("no node was put back, since the record says that they are held" in line for line in said), said
+    assert (seen.store[0], seen.mode) == (ACTIVE, None)
 
 
 def test_the_next_run_refuses_it_too_until_told_that_it_is_the_right_one(story):
