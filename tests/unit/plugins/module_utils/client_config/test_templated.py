@@ -94,7 +94,8 @@ def test_a_template_that_changes_the_service_s_login_is_refused_whoever_the_coll
 
 
 PAGE = (Path(__file__).parents[5] / "docs/inventory.md").read_text(encoding="utf-8")
-PLAIN, WITH_RUNTIME = re.findall(r"^```jinja\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL)
+(PLAIN,) = re.findall(r"^```jinja\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL)
+WITH_RUNTIME = PLAIN.replace("  timelock:\n", "  timelock: {}\natlasdb-runtime:\n  timelockRuntime:\n")
 RUNTIME = "atlasdb-runtime:\n  timestampClient: {enableTimestampBatching: true}\n"
 
 
