@@ -167,9 +167,8 @@ def test_neither_clocks_nor_a_slow_link_nor_what_befalls_others_keeps_a_service_
     assert f"{name}: migrated" in _words(story, name)
 
 
-def test_a_first_node_that_does_not_reach_timelock_keeps_the_others_held(story):
-    store, modes, held = story.ends[BLIND]
-    assert (store, modes, held) == (INVALIDATED, [None, None], [f"{BLIND}-2"]), _words(story, BLIND)
+def test_a_first_node_that_does_not_reach_timelock_costs_only_that_node(story):
+    assert story.ends[BLIND] == (INVALIDATED, [None, "timelock"], []), _words(story, BLIND)
     assert f"{BLIND}-1" in _words(story, BLIND)
 
 
