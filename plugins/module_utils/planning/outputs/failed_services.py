@@ -157,7 +157,7 @@ def last_screen(failed: Sequence[Failed], to_type: ToType) -> list[str]:
     if shown < len(wrong):
         unread = sum(one.is_unread for one in wrong)
         down = sum(one.urgency == 2 for one in wrong) - unread
-        unknown = f" Of {unread} that is not known." if unread else ""
+        unknown = f" The state of {unread} is not known." if unread else ""
         counts.append(
             f"{len(wrong)} services have failed, and {down} of them are not wholly up.{unknown} Read on in the report,"
             f" or in {STATUS}, for {abbreviate_names([one.service for one in wrong[shown:]])}."

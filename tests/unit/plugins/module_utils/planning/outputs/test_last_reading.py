@@ -192,7 +192,7 @@ def test_of_forty_failed_services_the_screen_has_those_that_are_down_the_count_a
     assert waiting == "Not begun: later." and first.startswith("s30 is down.")
     assert count.startswith("40 services have failed, and 10 of them are not wholly up. Read on in the report")
     told = verdict(plan, voices, {}, False, {**now, "s0": None, "s1": read(LEADERS, EMBEDDED, spoil=dict.clear)})
-    assert "10 of them are not wholly up. Of 2 that is not known." in told["last_screen"][1]
+    assert "10 of them are not wholly up. The state of 2 is not known." in told["last_screen"][1]
 
 
 WHY = "orders-2: /opt/orders/install.yml cannot be written: No space left on device."
