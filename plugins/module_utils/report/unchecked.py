@@ -61,8 +61,14 @@ def _of_numbers(end: dict) -> list:
 def _of_nodes(end: dict) -> list:
     found = []
     serving = [proof for proof in end["proofs"] if proof["kind"] == "serving"]
-    for what, key in (("are healthy: atlasdb_health_url", "health"), ("listen: atlasdb_service_ports", "listening")):
-        names = sorted({proof["node"] for proof in serving if not proof.get(key)})
+    of_pods = [proof for proof in serving if any(str(pid).startswith("pod/") for pid in proof.get("pids") or [])]
+    on_hosts = [proof for proof in serving if proof not in of_pods]
+    for proofs, key, what in (
+        (on_hosts, "health", "are healthy: atlasdb_health_url"),
+        (on_hosts, "listening", "listen: atlasdb_service_ports"),
+        (of_pods, "health", "are healthy: the container's readinessProbe"),
+    ):
+        names = sorted({proof["node"] for proof in proofs if not proof.get(key)})
         if names:
             found.append(f"Whether {', '.join(names)} {what} is not set.")
     return found

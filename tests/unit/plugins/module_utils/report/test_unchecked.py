@@ -55,6 +55,13 @@ def test_what_a_run_could_not_look_at_is_said(options, words):
     assert [sentence for sentence in found(**options) if words in sentence]
 
 
+@pytest.mark.parametrize(("lacks", "words"), [("listening", []), ("health", ["the container's readinessProbe"])])
+def test_of_a_workload_no_variable_is_missed_that_only_hosts_use(lacks, words):
+    pods = {"pids": ["pod/orders-0"]}
+    lines = [{**line, "proofs": [{**proof, **pods} for proof in line["proofs"]]} for line in without(lacks)]
+    assert [sentence.partition(": ")[2].removesuffix(" is not set.") for sentence in found(lines)] == words
+
+
 def test_a_run_that_failed_says_which_steps_it_did_not_reach():
     failure = {"step": "stop", "code": "node-still-running", "msg": "It runs."}
     (sentence,) = found(lines=runs.lines()[:9], failure=failure, outcome="failed")
