@@ -30,7 +30,7 @@ def _strategy(workload) -> dict:
 
 def test_no_rollout_that_a_run_sets_off_has_two_embedded_pods_however_late_it_comes(cluster, lab, tmp_path):
     # The preStop makes an overlap last.
-    shapes = [Shape(replicas=1, pre_stop_seconds=3, writer=one) for one in (Restarts(1), Restarts(25, annotated=False))]
+    shapes = [Shape(replicas=1, pre_stop_seconds=3, writer=one) for one in (Restarts(), Restarts(annotated=False))]
     with workloads(cluster, lab, tmp_path, *shapes) as services:
         soon, late = services.workloads
         rolling = _strategy(late)
@@ -42,12 +42,15 @@ def test_no_rollout_that_a_run_sets_off_has_two_embedded_pods_however_late_it_co
         services.assert_as_before()
         assert services.writers[soon].writes and _strategy(soon) == {"type": RECREATE}
 
-        services.migrate()
+        # Its rollout comes when the run has ended. One that met the last reading would rightly fail the run.
+        with services.writers[late].gate:
+            services.migrate()
 
         services.assert_migrated()
         assert _strategy(late) == rolling
 
-        services.succeed("reverse.yml")
+        with services.writers[late].gate:
+            services.succeed("reverse.yml")
 
         services.assert_as_before()
         assert services.writers[late].writes and _strategy(late) == {"type": RECREATE}

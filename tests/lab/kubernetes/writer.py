@@ -19,11 +19,15 @@ from lab.kubernetes.workload import Workload, digest
 
 
 class Writer:
-    """The `writer` of a workload's shape, at work from now until `close`. `writes` counts what it has done."""
+    """The `writer` of a workload's shape, at work from now until `close`. `writes` counts what it has done.
+
+    It writes nothing while somebody else holds `gate`, and catches up afterwards.
+    """
 
     def __init__(self, workload: Workload):
         assert workload.shape.writer
         self.writes = 0
+        self.gate = threading.Lock()
         self._workload, self._how = workload, workload.shape.writer
         self._changes: queue.Queue[tuple[float, str] | None] = queue.Queue()
         self._closed = threading.Event()
@@ -70,7 +74,8 @@ class Writer:
         for due, data in iter(self._changes.get, None):
             try:
                 if not self._closed.wait(max(0, due - time.monotonic())):
-                    react(data)
+                    with self.gate:
+                        react(data)
             except RuntimeError as error:
                 self._failure = error
             finally:
