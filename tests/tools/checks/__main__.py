@@ -145,7 +145,7 @@ def announce(lanes: list[list[Check]]) -> None:
     names = {each.name for lane in lanes for each in lane}
     for name, part in PARTS.items():
         if f"long-{name}" in names:
-            print(f"PART={name:10} about {part.minutes:2} min on two cores: {part.about}")
+            print(f"PART={name:10} up to {part.minutes:3} min on two cores: {part.about}")
 
 
 def main(names: list[str]) -> int:

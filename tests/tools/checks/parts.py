@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 
 class Part(NamedTuple):
-    """What it repeats, and how long that takes on two cores."""
+    """What it repeats, and how long that has taken on two cores beside other tests."""
 
     about: str
     minutes: int
@@ -19,12 +19,12 @@ class Part(NamedTuple):
 
 
 PARTS = {
-    "faults": Part("rarer faults and refusals of each procedure, on PostgreSQL", 52),
-    "draws": Part("a procedure, a fault and a moment, drawn two hundred times", 73, is_dealt_singly=True),
-    "kills": Part("a run killed at each effect of each procedure", 45, is_dealt_singly=True),
-    "cassandra": Part("the procedures on Cassandra, its clusters and its other versions", 22),
-    "hosts": Part("every service manager, faults of booted hosts, TimeLock's servers", 45),
-    "kubernetes": Part("a real cluster: 40 drawn shapes, other writers, Helm, faults, kills and refusals", 50),
-    "lab": Part("the lab itself: its nodes, stores, hosts and simulator", 5),
-    "pairs": Part("each pair of the options that change the course of a run", 18, is_dealt_singly=True),
+    "faults": Part("rarer faults and refusals of each procedure, on PostgreSQL", 50),
+    "draws": Part("a procedure, a fault and a moment, drawn two hundred times", 59, is_dealt_singly=True),
+    "kills": Part("a run killed at each effect of each procedure", 39, is_dealt_singly=True),
+    "cassandra": Part("the procedures on Cassandra, its clusters and its other versions", 21),
+    "hosts": Part("every service manager, faults of booted hosts, TimeLock's servers", 51),
+    "kubernetes": Part("a real cluster: 40 drawn shapes, other writers, Helm, faults, kills and refusals", 125),
+    "lab": Part("the lab itself: its nodes, stores, hosts and simulator", 6),
+    "pairs": Part("each pair of the options that change the course of a run", 23, is_dealt_singly=True),
 }
