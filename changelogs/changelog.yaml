@@ -684,8 +684,8 @@ releases:
         are read as the kubelet reads them.
       - Kubernetes - a full quota or an admission rule was answered with the advice
         to get more rights. The message now names the quota.
-      - Kubernetes - the report missed ``atlasdb_service_ports`` and ``atlasdb_health_url``,
-        which a workload does not use.
+      - Kubernetes - the report said that ``atlasdb_service_ports`` is not set, which
+        a workload does not use.
       - Kubernetes - the waits follow the workload's grace period, probes, init containers
         and order of pods. Only the service's own container fails a start, and a first
         pod that crashes keeps no other down.

@@ -28,7 +28,7 @@ _SECONDS = 30
 _AS_JSON = ("--output=json", "--show-managed-fields")
 _CHANGED = re.compile(r"\((Conflict|AlreadyExists|NotFound)\)|object has been modified|no new finalizers")
 _DENIED = re.compile(r"[Ff]orbidden|Unauthorized|must be logged in|[Ii]nvalid|BadRequest|denied the request")
-_NO_RIGHT = re.compile(r"cannot \w+ resource|Unauthorized|must be logged in")
+_NOT_ADMITTED = re.compile(r"(exceeded|failed) quota|denied (the )?request|violates PodSecurity")
 _NO_ROOM = re.compile(r"exceeded quota: [a-z0-9.-]+")
 _QUOTES_OBJECT = re.compile(r"(map\[|[{]|\[\]byte).*", re.DOTALL)
 _REACH_IT = "See that kubectl reaches the cluster from here, and check atlasdb_kubernetes_context."
@@ -150,5 +150,5 @@ def _failure(call: str, printed: str, given: Object | None) -> Refusal:
     if _CHANGED.search(printed):
         return Unsettled("config-changed", found, "Find what changes the workload all the time, and pause that.")
     if _DENIED.search(printed) and not printed.startswith("Unable to connect"):
-        return Refusal("workload-denied", found, None if _NO_RIGHT.search(printed) else _ADMIT_IT)
+        return Refusal("workload-denied", found, _ADMIT_IT if _NOT_ADMITTED.search(printed) else None)
     return Unsettled("node-unreachable", found, _REACH_IT)

@@ -172,11 +172,12 @@ def test_an_error_that_quotes_a_secret_is_told_without_it(tmp_path, monkeypatch,
     [
         ('(Forbidden): secrets is forbidden: User "a" cannot create resource "secrets"', "Forbidden", "the Role"),
         ("You must be logged in to the server (Unauthorized)", "must be logged in", "the Role"),
+        ("error: invalid configuration: no server found for cluster", "invalid", "Log in"),
         ('(Forbidden): secrets "o" is forbidden: exceeded quota: small, requested: secrets=1', "quota: small", "quota"),
         ('(Forbidden): admission webhook "w" denied the request: hunter22', "Forbidden", "the rule that rejects"),
     ],
 )
-def test_only_a_login_that_lacks_a_right_is_told_to_get_the_role(printed, found, do):
+def test_what_a_quota_or_an_admission_rule_rejects_is_not_laid_to_the_login(printed, found, do):
     kubectl = Kubectl("", "shop", False, lambda *_call: SimpleNamespace(status=1, words=printed))
     with pytest.raises(Refusal, match="^workload-denied") as raised:
         kubectl.create({**SECRET, "data": {"install.yml": "hunter22"}})
