@@ -26,5 +26,5 @@ PARTS = {
     "hosts": Part("every service manager, faults of booted hosts, TimeLock's servers", 51),
     "kubernetes": Part("a real cluster: 40 drawn shapes, other writers, Helm, faults, kills and refusals", 125),
     "lab": Part("the lab itself: its nodes, stores, hosts and simulator", 6),
-    "pairs": Part("each pair of the options that change the course of a run", 23, is_dealt_singly=True),
+    "pairs": Part("each pair of the options that change the course of a run", 15, is_dealt_singly=True),
 }
