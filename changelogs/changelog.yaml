@@ -712,8 +712,8 @@ releases:
       - A rollback goes on without a held node that cannot get its embedded file,
         or was added after the migration. That node stays held.
       - A run puts no node back that its record calls held, unless it can change that
-        record. So nodes stay held if a copy of the store has taken its place. See
-        'The store is another one' in the runbook.
+        record. So nodes stay held on a copy of the store that lacks the run's lock.
+        See 'The store is another one' in the runbook.
       - A run takes less of the controller's processor, which shortens the plan of
         a large fleet and the outage of a wide service.
       - An unfinished run goes on without a node that cannot be reached or written

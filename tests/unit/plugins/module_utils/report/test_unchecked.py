@@ -56,7 +56,7 @@ def test_what_a_run_could_not_look_at_is_said(options, words):
 
 
 @pytest.mark.parametrize(("lacks", "words"), [("listening", []), ("health", ["the container's readinessProbe"])])
-def test_of_a_workload_no_variable_is_missed_that_only_hosts_use(lacks, words):
+def test_the_report_of_a_workload_names_no_variable_that_only_hosts_use(lacks, words):
     pods = {"pids": ["pod/orders-0"]}
     lines = [{**line, "proofs": [{**proof, **pods} for proof in line["proofs"]]} for line in without(lacks)]
     assert [sentence.partition(": ")[2].removesuffix(" is not set.") for sentence in found(lines)] == words
