@@ -8,7 +8,7 @@ from __future__ import annotations
 import http.client
 import threading
 import time
-from contextlib import closing
+from contextlib import closing, contextmanager
 from types import SimpleNamespace
 from urllib.parse import urlsplit
 
@@ -48,13 +48,18 @@ def cluster(start):
     return start()
 
 
-@pytest.fixture
-def without_pauses(monkeypatch):
-    """The client's pauses pass at once, so that a deadline can be long enough for each answer and still run out."""
+@contextmanager
+def without_pauses():
+    """The client's pauses pass at once, so that a deadline can be long enough for each answer and still run out.
+
+    The servers keep the real time. So this is only for a call that no waiting would help: an election outlasts it.
+    """
     pauses = []
     clock = SimpleNamespace(monotonic=lambda: time.monotonic() + sum(pauses), sleep=pauses.append, time=time.time)
-    monkeypatch.setattr(transport, "time", clock)
-    monkeypatch.setattr(client_module, "_DIAGNOSIS_SECONDS", 30)
+    with pytest.MonkeyPatch.context() as monkeypatch:
+        monkeypatch.setattr(transport, "time", clock)
+        monkeypatch.setattr(client_module, "_DIAGNOSIS_SECONDS", 30)
+        yield
 
 
 def client(cluster, **options):
@@ -213,7 +218,7 @@ def test_a_timestamp_whose_answer_is_lost_is_skipped(cluster):
     assert timelock.fresh_timestamp("orders") == 2
 
 
-def test_a_namespace_that_was_fast_forwarded_too_far_is_stuck(cluster, without_pauses):
+def test_a_namespace_that_was_fast_forwarded_too_far_is_stuck(cluster):
     timelock = client(cluster)
     leader = timelock.ping("orders")["leader"]
     overflow = f"/orders/timestamp-management/fast-forward?currentTimestamp={2**63 - 1}"
@@ -221,16 +226,18 @@ def test_a_namespace_that_was_fast_forwarded_too_far_is_stuck(cluster, without_p
     with closing(connection):
         connection.request("POST", overflow)
         assert connection.getresponse().status == 500
-    refused = refusal(bring_above, client(cluster, deadline=120), "orders", 5_000_000)
+    with without_pauses():
+        refused = refusal(bring_above, client(cluster, deadline=120), "orders", 5_000_000)
     assert refused.code == "timelock-stuck"
     assert "answered 500" in refused.found
     assert client(cluster).fresh_timestamp("billing") == 1
 
 
-def test_a_namespace_beyond_the_client_limit_is_told_from_one_that_is_stuck(start, without_pauses):
+def test_a_namespace_beyond_the_client_limit_is_told_from_one_that_is_stuck(start):
     cluster = start(max_clients=1)
     client(cluster).ping("billing")
-    assert refusal(client(cluster, deadline=120).ping, "orders").code == "timelock-client-limit"
+    with without_pauses():
+        assert refusal(client(cluster, deadline=120).ping, "orders").code == "timelock-client-limit"
     assert client(cluster).namespaces() == ["billing"]
 
 
