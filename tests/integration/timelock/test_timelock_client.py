@@ -52,7 +52,7 @@ def cluster(start):
 def without_pauses():
     """The client's pauses pass at once, so that a deadline can be long enough for each answer and still run out.
 
-    The servers keep the real time. So this is only for a call that no waiting would help: an election outlasts it.
+    The servers keep the real time, so the deadline may run out before they elect a leader. Have them elect one first.
     """
     pauses = []
     clock = SimpleNamespace(monotonic=lambda: time.monotonic() + sum(pauses), sleep=pauses.append, time=time.time)
