@@ -221,6 +221,9 @@ class Database:
                 "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = %s AND pid <> pg_backend_pid()",
                 (self.name,),
             )
+            # Before all else: they would fire at the statements below.
+            for (trigger,) in session.execute("SELECT evtname FROM pg_event_trigger").fetchall():
+                session.execute(sql.SQL("DROP EVENT TRIGGER {}").format(sql.Identifier(trigger)))
             schemas = session.execute(
                 "SELECT nspname FROM pg_namespace WHERE nspname !~ '^pg_' AND nspname <> 'information_schema'"
             ).fetchall()
