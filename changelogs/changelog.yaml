@@ -666,6 +666,8 @@ releases:
       - A task of ``atlasdb_before_stop_tasks`` or ``atlasdb_after_start_tasks`` whose
         delegate cannot be reached now fails the hook (``hook-failed``). Ansible used
         to drop the node, and without its first node a service stayed down.
+      - A run could hang after Ctrl-C, if that had ended one of Ansible's workers while
+        it sent a result. It now ends within seconds, and says what to type.
       - After Ctrl-C, a node that still waits in the background for its quorum no
         longer holds up the next run.
       - An error of the store that does not pass by itself has the new code ``kvs-rejected``,

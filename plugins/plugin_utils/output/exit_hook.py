@@ -5,6 +5,9 @@
 """Lets the run's process have a last word, also if a signal ends it.
 
 Ctrl-C makes Ansible exit in order. A second Ctrl-C, SIGTERM and SIGHUP would end it at once, without ``atexit``.
+
+A signal may end a worker while it has the lock of Ansible's queue. Whoever needs that lock next waits for ever, be it
+the run or a service's play, so each wait for an end has a limit.
 """
 
 from __future__ import annotations
@@ -14,13 +17,19 @@ import functools
 import multiprocessing
 import os
 import signal
+import sys
 import threading
 import time
 from collections.abc import Callable
+from multiprocessing.process import BaseProcess
 from types import FrameType
 
 _SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 _WORKERS_SECONDS = 2.0
+_IN_ORDER_SECONDS = 10
+"""After Ctrl-C, Ansible has this long to end its play. Then it exits, and still removes its temporary files."""
+_AFTER_CTRL_C = 99
+"""Ansible's exit status."""
 _LONGEST_SECONDS = 20
 """The process ends after this long even if nobody reads its output."""
 
@@ -51,6 +60,7 @@ def before_exit(last_word: Callable[[bool], None]) -> None:
                 # A terminal that closes, and the command timeout, send their signal twice.
                 for other in _SIGNALS:
                     signal.signal(other, signal.SIG_IGN)
+                signal.signal(signal.SIGALRM, signal.SIG_DFL)
                 signal.alarm(_LONGEST_SECONDS)
                 finish()
         finally:
@@ -59,12 +69,18 @@ def before_exit(last_word: Callable[[bool], None]) -> None:
 
     def interrupt(number: int, frame: FrameType | None) -> None:
         received.append(number)
+        signal.signal(signal.SIGALRM, lambda *_alarm: sys.exit(_AFTER_CTRL_C))
+        signal.alarm(_IN_ORDER_SECONDS)
         try:
             on_ctrl_c(number, frame)
         finally:
             signal.signal(number, end)
 
-    atexit.register(finish)
+    @atexit.register
+    def in_order() -> None:
+        signal.alarm(0)
+        finish()
+
     if threading.current_thread() is threading.main_thread():
         for number in _SIGNALS:
             if signal.getsignal(number) != signal.SIG_IGN:
@@ -73,9 +89,10 @@ def before_exit(last_word: Callable[[bool], None]) -> None:
 
 def _end_workers() -> None:
     """Workers have sessions of their own, and would go on with their effects."""
-    workers = multiprocessing.active_children()
-    deadline = time.monotonic() + _WORKERS_SECONDS
-    for worker in workers:
-        worker.terminate()
-    for worker in workers:
-        worker.join(max(0.0, deadline - time.monotonic()))
+    for end in (BaseProcess.terminate, BaseProcess.kill):
+        workers = multiprocessing.active_children()
+        deadline = time.monotonic() + _WORKERS_SECONDS
+        for worker in workers:
+            end(worker)
+        for worker in workers:
+            worker.join(max(0.0, deadline - time.monotonic()))

@@ -25,6 +25,7 @@ def last_word(was_interrupted):
     signal.raise_signal(int(sys.argv[3]))
     print("the worker lives" if worker.is_alive() else f"the last word: {was_interrupted}", flush=True)
 
+signal.signal(signal.SIGTERM, getattr(signal, sys.argv[5]))
 worker = multiprocessing.get_context("fork").Process(target=time.sleep, args=(60,))
 worker.start()
 signal.signal(signal.SIGINT, as_ansible_does)
@@ -37,6 +38,12 @@ except KeyboardInterrupt:
     sys.exit(99)
 """
 NO_SIGNAL = signal.SIGWINCH
+
+
+def ended(first, during_the_last_word=NO_SIGNAL, on_hangup="SIG_DFL", worker_on_sigterm="SIG_DFL"):
+    arguments = [exit_hook.__file__, str(first.value), str(during_the_last_word.value), on_hangup, worker_on_sigterm]
+    run = subprocess.run([sys.executable, "-c", RUN, *arguments], capture_output=True, text=True, check=False)
+    return run.stdout, run.stderr, run.returncode
 
 
 @pytest.mark.parametrize(
@@ -52,6 +59,9 @@ NO_SIGNAL = signal.SIGWINCH
     ],
 )
 def test_the_last_word_is_said_once_and_the_status_is_the_signals(first, during_the_last_word, on_hangup, status):
-    arguments = [exit_hook.__file__, str(first.value), str(during_the_last_word.value), on_hangup]
-    run = subprocess.run([sys.executable, "-c", RUN, *arguments], capture_output=True, text=True, check=False)
-    assert (run.stdout, run.stderr, run.returncode) == (f"the last word: {status != 0}\n", "", status)
+    assert ended(first, during_the_last_word, on_hangup) == (f"the last word: {status != 0}\n", "", status)
+
+
+@pytest.mark.parametrize(("first", "status"), [(SIGINT, 99), (SIGTERM, -SIGTERM)])
+def test_a_worker_that_does_not_heed_sigterm_has_ended_before_the_last_word_too(first, status):
+    assert ended(first, worker_on_sigterm="SIG_IGN") == ("the last word: True\n", "", status)
