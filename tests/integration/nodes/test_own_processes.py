@@ -147,7 +147,10 @@ def test_a_process_with_neither_port_nor_named_configuration_gets_a_signal_only_
 
 def test_a_wrapper_that_starts_the_service_again_and_again_is_stopped_after_a_trial_of_the_hold(node):
     loop = f"{node.folder}/loop"
-    node.host.write(loop, f"while :; do echo $$ > {loop}.pid; {node.command}; sleep 2; done\n")
+    # The trial must see the service's process. A JVM runs for a while before it reads its file, and this one would not.
+    node.host.write(f"{loop}.py", f"import runpy, time\ntime.sleep(2)\nrunpy.run_path({SERVICE!r})\n")
+    as_a_jvm = node.command.replace(SERVICE, f"{loop}.py")
+    node.host.write(loop, f"while :; do echo $$ > {loop}.pid; {as_a_jvm}; sleep 2; done\n")
     service = {"pid_file": f"{loop}.pid", "start_command": f"setsid -f sh {loop}", "stop_timeout": STOP_SECONDS}
     started(node, f"sh {loop}")
     node.do("node_offline", service=service)
