@@ -24,12 +24,12 @@ from collections.abc import Callable
 from multiprocessing.process import BaseProcess
 from types import FrameType
 
+from ansible.errors import ExitCode
+
 _SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 _WORKERS_SECONDS = 2.0
 _IN_ORDER_SECONDS = 10
 """After Ctrl-C, Ansible has this long to end its play. Then it exits, and still removes its temporary files."""
-_AFTER_CTRL_C = 99
-"""Ansible's exit status."""
 _LONGEST_SECONDS = 20
 """The process ends after this long even if nobody reads its output."""
 
@@ -69,7 +69,7 @@ def before_exit(last_word: Callable[[bool], None]) -> None:
 
     def interrupt(number: int, frame: FrameType | None) -> None:
         received.append(number)
-        signal.signal(signal.SIGALRM, lambda *_alarm: sys.exit(_AFTER_CTRL_C))
+        signal.signal(signal.SIGALRM, lambda *_alarm: sys.exit(ExitCode.KEYBOARD_INTERRUPT))
         signal.alarm(_IN_ORDER_SECONDS)
         try:
             on_ctrl_c(number, frame)
