@@ -34,9 +34,8 @@ class StoreState:
 
     ``state`` is one of ACTIVE, INVALIDATED, ABSENT, AMBIGUOUS; ``bound`` is the live number or None, ``backup`` the
     kept one or None. ``code`` and ``reason`` say what is wrong, for ABSENT, AMBIGUOUS and numbers that AtlasDB never
-    writes. ``empty_table`` means that the table is the right one, but holds no number. ``guarded`` means that the bound
-    is live, but AtlasDB's own migration would refuse the store. The way back keeps the store guarded until all nodes
-    serve.
+    writes. ``empty_table`` means that the table is the right one, but holds no number. ``guarded`` means that an ACTIVE
+    store is closed to AtlasDB's own migration, as a rollback leaves it.
     """
 
     state: str

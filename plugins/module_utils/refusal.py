@@ -367,6 +367,11 @@ CODES = {
         "status",
         "Find who changed the node's configuration after the migration, and stop that.",
     ),
+    "invalidated-after-rollback": Code(
+        "status",
+        "Find in the nodes' logs whether one served with embedded timestamps after the first start on TimeLock. See "
+        "'The store was invalidated after a rollback' in the runbook.",
+    ),
     "node-on-old-service": Code(
         "status",
         "Stop that node now: it issues timestamps from memory.",

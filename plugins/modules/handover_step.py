@@ -36,7 +36,8 @@ options:
       restart_first: Waits until the first node takes timestamps from TimeLock. Returns RV(fresh_timestamp),
         RV(hooks_undone), RV(starts), and RV(nodes) or RV(next).
       let_migrate: Records that a client may invalidate the store itself. The conditions are the same as for
-        V(invalidate). Returns RV(first_handover).
+        V(invalidate). Returns RV(first_handover) and RV(timelock_proof).
+      open_for_client: Opens a store that a rollback has closed, with the proofs of V(let_migrate).
       migrated: Waits until the client has invalidated the store, and takes timestamps from TimeLock. Returns RV(store)
         and RV(fresh_timestamp).
       report: Checks that the other nodes serve, records the outcome, and releases the lock. Returns RV(epoch).
@@ -48,7 +49,7 @@ options:
         RV(set_to), RV(store) and RV(given_out).
       reverse_start_first: Waits until the nodes take timestamps from the restored bound.
       reverse_start_others: Checks that every node serves. Returns RV(proofs) and RV(young).
-      reverse_open: Opens the store for a later migration.
+      reverse_open: Opens the store to the client's own migration, if C(timelock_reverse_opens_store) is set.
       reverse_report: Records the outcome, and releases the lock. Returns RV(epoch).
       rename_read: Takes the last timestamp of the old namespace, and writes it down. Returns RV(ts) and RV(left).
       rename_read_back: Reads the store and both namespaces, and returns RV(handover).
@@ -269,7 +270,7 @@ leader:
   type: str
 timelock_proof:
   description: The proof that TimeLock is above TS.
-  returned: for O(step=fast_forward)
+  returned: for O(step=fast_forward) and O(step=let_migrate)
   type: dict
 young:
   description: Whether the proofs will still be valid at the next effect.

@@ -96,6 +96,10 @@ reason:
   returned: success
   type: str
   sample: public._timestamp has several rows
+guarded:
+  description: Whether an V(active) store is closed to AtlasDB's own migration, as a rollback leaves it.
+  returned: success
+  type: bool
 empty_table:
   description: Whether the timestamp table is the expected one, but holds no bound.
   returned: success

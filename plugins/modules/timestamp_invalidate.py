@@ -14,6 +14,7 @@ description:
   - The change is one transaction, or one conditional batch on Cassandra. It applies only if the bound is still
     O(expected_bound), and the run that took the proofs still holds the service's lock. Every node must be proved
     offline, and TimeLock must be proved above the bound.
+  - A store that a rollback has left guarded is invalidated in that same one change, and is never open in between.
   - If the bound is already invalidated at O(expected_bound), the module succeeds, requires no proof, and changes
     nothing.
   - If the database's answer is lost, the module reads the store again before it reports a result.

@@ -28,6 +28,7 @@ options:
     description:
       - Whether to refuse an invalidated bound with C(bound-moved), instead of making it live again. Use this to raise a
         live bound, so that an invalidation still in flight can never apply.
+      - A guarded store stays guarded.
     type: bool
     default: false
   guarded:
@@ -37,8 +38,9 @@ options:
       - On PostgreSQL the guard is a second column without a value. On Cassandra it is the kept bound beside the live
         one.
       - Guarding requires a V(configured) proof in O(node_proofs) for each of O(nodes).
-      - If V(false), a guarded store is opened for a later migration, and its bound is not changed. Opening requires a
-        V(serving) proof for each of O(nodes), and needs no O(offline_proofs).
+      - If V(false), and without O(raise_only), a guarded store whose bound is at least O(at_least) is opened to
+        AtlasDB's own migration, and its bound is not changed. Opening requires a V(serving) proof for each of O(nodes),
+        and needs no O(offline_proofs). A call that raises the bound never opens the store.
     type: bool
     default: false
   node_proofs:

@@ -156,6 +156,9 @@ Where timestamps come from:
     configuration management. It will not serve after its next start. If the store is a copy of before, or the node has
     the namespace that a rename has left, timestamps are issued twice: see [Status says
     wrong](runbook.md#status-says-wrong).
+  invalidated-after-rollback: |
+    The service was rolled back, and no run has migrated it since, but its store is invalidated. A node that started
+    with a file for TimeLock may have done that while the others served.
   node-on-old-service: |
     *Status.* The store is invalidated, and a node still issues the rest of its block, up to 1,000,000 timestamps. If
     its file is for TimeLock already, it was not restarted since: stop it, see that its process is gone, and start it.

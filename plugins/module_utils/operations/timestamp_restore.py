@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from contextlib import closing
 
 from ..arguments import KVS, PROOFS
-from ..bound import ACTIVE, AMBIGUOUS, StoreState, out_of_range, parse_number
+from ..bound import ACTIVE, StoreState, out_of_range, parse_number
 from ..proofs import CONFIGURED, SERVING, guard_of, require_each
 from ..refusal import Refusal
 from ..run.operation import Caller, Result, operation
@@ -67,7 +67,9 @@ def timestamp_restore(
     proofs = Proofs(nodes, offline_proofs, timelock_proof, accept_unproven, max_proof_age)
     with closing(open_store(kvs)) as store:
         before = store.read()
-        if before.guarded and not guarded:
+        # The bound is never raised under nodes that are said to serve.
+        only_raises = raise_only or not (node_proofs or is_restored(before, minimum, guarded))
+        if before.guarded and not (guarded or only_raises):
             return change_result(_open_up(store, before, minimum, node_proofs, proofs, caller.check_mode), proofs)
         require_restorable(before, raise_only, guarded)
         if is_restored(before, minimum, guarded):
@@ -75,8 +77,8 @@ def timestamp_restore(
         if guarded:
             # When the store becomes live, no node may have a file for TimeLock, not even a kept one.
             require_each(CONFIGURED, nodes, node_proofs, max_proof_age, bool(accept_unproven))
-        # Nobody has used TimeLock while the store is active, so raising its bound asks nothing of TimeLock.
-        unasked = before.state == ACTIVE or timelock_lost
+        # Outside a rollback nobody has used TimeLock while the store is active, so a raise asks nothing of TimeLock.
+        unasked = (before.state == ACTIVE and not guarded) or timelock_lost
         guard = require_proofs(store, proofs, None if unasked else before.backup or 0)
         if guarded and guard_of(node_proofs) not in (None, guard):
             raise Refusal("operator-lock-lost", "The proofs of the nodes belong to another run.")
@@ -85,8 +87,7 @@ def timestamp_restore(
         if caller.check_mode:
             require_guard(store.record(), guard)
             require_standbys(store)
-            state = AMBIGUOUS if guarded else ACTIVE
-            after = StoreState(state, bound=next_bound(before, minimum, store.record()), guarded=guarded)
+            after = StoreState(ACTIVE, next_bound(before, minimum, store.record()), guarded=guarded or before.guarded)
             return change_result(Change(True, before, after), proofs)
         return change_result(store.restore(minimum, guard, raise_only, guarded), proofs)
 
@@ -94,7 +95,7 @@ def timestamp_restore(
 def _open_up(
     store: Store, before: StoreState, at_least: int, serving: Sequence[Result], proofs: Proofs, check_mode: bool
 ) -> Change:
-    """Open a guarded store to a later migration, now that every node is proved to serve on it."""
+    """Open a guarded store to AtlasDB's own migration, now that every node is proved to serve on it."""
     if before.bound < at_least:
         raise Refusal("bound-moved", f"The store's bound is {before.bound}, below the required minimum {at_least}.")
     if not proofs.nodes and not proofs.accept_unproven:

@@ -20,7 +20,7 @@ _PURPOSES = {
     INVALIDATE: "invalidate the bound",
     RESTORE: "roll back, not even after a failed start",
     LET_IN: "let the old login in again",
-    OPEN: "end a rollback once the nodes serve",
+    OPEN: "open the store to the client's own migration",
 }
 _CHANGES = {"type": "list", "elements": "str", "choices": list(_PURPOSES), "required": True}
 
@@ -70,7 +70,7 @@ def _not_made(changes: Sequence[str], state: StoreState, login: str | None) -> t
     possible = {SHUT_OUT, LET_IN} if login else set()
     if state.guarded:
         possible |= {OPEN}
-    elif state.empty_table or (state.state == INVALIDATED and not state.code):
+    if state.empty_table or (state.state == INVALIDATED and not state.code):
         possible |= {RESTORE, OPEN}
     elif state.state == ACTIVE and not state.code and INVALIDATE in changes:
         possible |= {INVALIDATE, RESTORE, OPEN}

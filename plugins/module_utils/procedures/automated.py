@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from ..bound import ACTIVE
 from ..operations.timestamp_info import timestamp_info
+from ..operations.timestamp_open import timestamp_open
 from .checks.migration import prove_may_migrate_itself, require_within_limit
 from .checks.start_proofs import Evidence
 from .coordinator import Coordinator, ask_timelock, await_store, lock_arguments, prove_offline, seconds_down
@@ -37,7 +38,19 @@ def let_migrate(caller: Coordinator, given: Given) -> MayMigrateItself:
     start = prove_may_migrate_itself(plan, Evidence.of(known, found, fresh["timelock_proof"]), before)
     found.nodes = let_start(caller, given, {"own_migration": True})
     found.first_handover, found.accepted_unproven = start
+    found.timelock_proof = fresh["timelock_proof"]
     return found
+
+
+def open_for_client(caller: Coordinator, given: Given) -> None:
+    """Open a store that a rollback has closed. After ``let_migrate`` no node is put back, so none finds it open."""
+    known, allowed = given.known, given.may_migrate
+    if allowed.store["guarded"]:
+        timestamp_open(
+            caller, kvs=known.kvs, expected_bound=given.bound.ts, nodes=taking_part(given, known.nodes),
+            offline_proofs=allowed.proofs, timelock_proof=allowed.timelock_proof,
+            accept_unproven=known.accept_unproven, max_proof_age=known.max_proof_age,
+        )  # fmt: skip
 
 
 def migrated(caller: Coordinator, given: Given) -> FirstStart:

@@ -62,6 +62,7 @@ class Known(NamedTuple):
     ignore_sessions: Sequence[SessionName] = ()
     other_clients: Sequence[str] = ()
     reverse_on_failure: bool = False
+    reverse_opens_store: bool = False
     first_nodes: Sequence[str] = ()
     """The nodes that start before the others, if nothing fails."""
     fenced: bool = False
@@ -167,6 +168,8 @@ class Given(NamedTuple):
     released: results.Released
     raised: results.Raised
     """What a rollback has in the place of ``read_back``."""
+    may_migrate: results.MayMigrateItself
+    """What the client's own migration has there."""
 
     @classmethod
     def of(cls, options: Result) -> Given:
@@ -189,6 +192,7 @@ class Given(NamedTuple):
             chosen=results.Decision.of(options.get("chosen")),
             released=results.Released.of(options.get("released")),
             raised=results.Raised.of(options.get("read_back")),
+            may_migrate=results.MayMigrateItself.of(options.get("read_back")),
             **of_nodes,
         )
 

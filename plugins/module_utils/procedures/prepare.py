@@ -9,6 +9,7 @@ from __future__ import annotations
 import time
 
 from ..operations.kvs_sessions_info import kvs_sessions_info
+from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_trial import timestamp_trial
 from ..planning.checks.client_migration import AUTOMATED
 from ..planning.course import GO_BACK, MIGRATE, NEW_LIST, RENAME, REVERSE
@@ -105,18 +106,21 @@ def _prepare_outage(caller: Coordinator, given: Given, intent: Intent) -> None:
 def _try_the_store(caller: Coordinator, known: Known) -> None:
     """Refuse if the store rejects what the run cannot do without, and warn if it rejects what the run may need."""
     plan, kvs = known.plan, known.kvs
-    changes = [SHUT_OUT, INVALIDATE, RESTORE, LET_IN, OPEN]
+    rollback = [RESTORE, LET_IN, *([OPEN] if known.reverse_opens_store else [])]
+    by_client = known.direction == MIGRATE and plan.migration == AUTOMATED
+    before = [SHUT_OUT, OPEN] if by_client and timestamp_info(caller, kvs=kvs)["guarded"] else [SHUT_OUT]
+    changes = [*before, INVALIDATE, *rollback]
     if known.direction == REVERSE:
-        changes = [RESTORE, LET_IN, OPEN]
+        changes = rollback
         # The nodes serve before the store is opened, so that must not keep a service down.
         is_urgent = plan.down or plan.resuming or plan.highest_issued is not None
         needed = [RESTORE, LET_IN] if is_urgent else changes
     elif plan.rehearsal is not None:
         needed = []
-    elif plan.migration == AUTOMATED and kvs.get("service_user") not in (None, kvs.get("user")):
-        needed = [SHUT_OUT]  # the client invalidates, with another login than is tried
+    elif by_client and kvs.get("service_user") not in (None, kvs.get("user")):
+        needed = before  # the client invalidates, with another login than is tried
     else:
-        needed = [SHUT_OUT, INVALIDATE]
+        needed = [*before, INVALIDATE]
     highest = max(int(number or 0) for number in (plan.bound, plan.backup, plan.fresh_timestamp, plan.highest_issued))
     timestamp_trial(
         caller, kvs=kvs, service=known.service, changes=changes, needed=needed, bound=highest + int(known.margin),

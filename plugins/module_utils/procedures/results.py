@@ -108,6 +108,7 @@ class HandedOver(ReadBack):
 @dataclass
 class MayMigrateItself(ReadBack):
     first_handover: Result = field(default_factory=dict)
+    timelock_proof: Result | None = None
 
 
 @dataclass

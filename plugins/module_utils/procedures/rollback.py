@@ -108,8 +108,10 @@ def reverse_start_others(caller: Coordinator, given: Given) -> NodeProofs:
 
 
 def reverse_open(caller: Coordinator, given: Given) -> Opened:
-    """Open the store for a later migration, now that every node serves on it."""
+    """Open the store to the client's own migration if the operator wants that, now that every node serves on it."""
     known = given.known
+    if not known.reverse_opens_store:
+        return Opened()
     opened = timestamp_restore(
         caller, kvs=known.kvs, at_least=given.raised.bound, nodes=given.plan.nodes, node_proofs=given.serving.proofs,
         accept_unproven=known.accept_unproven, max_proof_age=known.max_proof_age,

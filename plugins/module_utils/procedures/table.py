@@ -55,7 +55,7 @@ class Step(NamedTuple):
 
 
 _RECORD, _FORWARD, _LOGIN = "handover_record", "timelock_fast_forward", "kvs_login"
-_INVALIDATE, _RESTORE = "timestamp_invalidate", "timestamp_restore"
+_INVALIDATE, _RESTORE, _OPEN = "timestamp_invalidate", "timestamp_restore", "timestamp_open"
 
 PUT_BACK = "put_back"
 """The point at which services with a failed step are put back, or left held."""
@@ -68,7 +68,10 @@ STEPS = {
     "invalidate": Step("Invalidate", (Task(migrate.invalidate, _INVALIDATE),)),
     "read_back": Step("Read back", (Task(migrate.read_back, _RECORD),)),
     "restart_first": Step("Restart one", (Task(migrate.restart_first),)),
-    "own_migration": Step("Own migration", (Task(automated.let_migrate, _RECORD), Task(automated.migrated))),
+    "own_migration": Step(
+        "Own migration",
+        (Task(automated.let_migrate, _RECORD), Task(automated.open_for_client, _OPEN), Task(automated.migrated)),
+    ),
     "restart_others": Step("Restart others"),
     "report": Step("Report", (Task(migrate.report, _RECORD),)),
 
@@ -80,9 +83,7 @@ STEPS = {
     ),
     "reverse_start_first": Step("Start", (Task(rollback.reverse_start_first),)),
     "reverse_start_others": Step("All serve", (Task(rollback.reverse_start_others),)),
-    "reverse_report": Step(
-        "Open, report", (Task(rollback.reverse_open, _RESTORE), Task(rollback.reverse_report, _RECORD))
-    ),
+    "reverse_report": Step("Report", (Task(rollback.reverse_open, _RESTORE), Task(rollback.reverse_report, _RECORD))),
 
     "rename_read": Step("Read the last", (Task(rename.rename_read, _RECORD),)),
     "rename_read_back": Step("Read back", (Task(rename.rename_read_back, _RECORD),)),

@@ -35,6 +35,7 @@ EFFECTS = {
     "timelock_fast_forward": "fast-forward",
     "timestamp_invalidate": "invalidate",
     "timestamp_restore": "restore",
+    "timestamp_open": "open",
     "node_online": "start",
 }
 """The journal's name for each module that playbooks use to change something outside the controller."""

@@ -47,8 +47,7 @@ def is_restored(state: StoreState, at_least: int, guarded: bool) -> bool:
 
 def require_openable(state: StoreState) -> None:
     """Refuse unless the bound is live, guarded or not."""
-    if not state.guarded:
-        require_usable(state)
+    require_usable(state)
     if state.bound is None:
         raise Refusal("bound-moved", f"The store is {state.state}: there is no live bound.")
 

@@ -30,6 +30,7 @@ WAITS = {
     "timelock_info": ("TimeLock to answer", ("timelock_timeout",)),
     "timestamp_info": ("the store to answer", ()),
     "timestamp_invalidate": ("the store to invalidate the old timestamp service", ()),
+    "timestamp_open": ("the store to open for the client's own migration", ()),
     "timestamp_restore": ("the store to raise the bound", ()),
 }
 """For each module: what its task waits for, and the time limit in seconds.
@@ -57,6 +58,7 @@ OF_A_STEP = {
     "read_back": WAITS["kvs_sessions_info"],
     "restart_first": MOVING,
     "let_migrate": WAITS["kvs_sessions_info"],
+    "open_for_client": WAITS["timestamp_open"],
     "migrated": MOVING,
     "report": WAITS["handover_record"],
     "quiet_stop": QUIET,
@@ -64,7 +66,7 @@ OF_A_STEP = {
     "reverse_raise": WAITS["timestamp_restore"],
     "reverse_start_first": ("a node to take timestamps from its bound", ()),
     "reverse_start_others": ("a check of what the nodes have said", ()),
-    "reverse_open": WAITS["timestamp_restore"],
+    "reverse_open": WAITS["timestamp_open"],
     "reverse_report": WAITS["handover_record"],
     "rename_read": WAITS["timelock_info"],
     "rename_read_back": WAITS["kvs_sessions_info"],

@@ -28,6 +28,7 @@ timelock_max_failed_services: 0
 timelock_max_proof_age: 300
 timelock_window_limit: 0
 timelock_reverse_on_failure: true
+timelock_reverse_opens_store: false
 timelock_start_together: false
 timelock_rehearse_rolling: false
 timelock_steady_seconds: 30

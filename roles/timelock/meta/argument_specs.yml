@@ -211,6 +211,15 @@ argument_specs:
             TimeLock goes away before a start. A rename likewise returns to the old namespace. The service then
             serves as before, and the run fails.
           - With V(false) the nodes that were not tried stay held until the next run.
+      timelock_reverse_opens_store:
+        type: bool
+        default: false
+        version_added: 0.6.0
+        description:
+          - Whether a rollback, also an automatic one, opens the store to the client's own migration at its end.
+          - By default the store stays closed, so a node that is started with a file for TimeLock fails. On an open
+            store it migrates under the nodes that serve, and timestamps go back. No playbook needs an open store.
+          - It does not open the store of a service that is rolled back already.
       timelock_start_together:
         type: bool
         default: false

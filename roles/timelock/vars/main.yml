@@ -81,6 +81,7 @@ timelock_settings: >-
     'quiet_seconds': timelock_quiet_seconds,
     'idle_seconds': timelock_idle_seconds,
     'reverse_on_failure': timelock_reverse_on_failure | bool,
+    'reverse_opens_store': timelock_reverse_opens_store | bool,
     'start_together': timelock_start_together | bool,
     'margin': timelock_reverse_margin | string,
   } }}

@@ -12,7 +12,7 @@ from ...refusal import Refusal
 from ...stores.interface import THE_STORE, WAY_BACK, Finding
 from ..course import MIGRATE, RENAME, REVERSE, Course
 from ..facts import Findings, Service
-from ..store_look import StoreLook
+from .closed_store import check_closed_by_rollback, is_rolling_back, note_closed
 from .manual_migration import MISPLACED, requested_repair
 from .numbers import contradiction
 from .record_checks import check_no_other_procedure
@@ -27,9 +27,6 @@ def check_store_usable(service: Service, _course: Course) -> Findings:
     """A refusal for a state of the store that no run can begin with, or that another playbook has left."""
     if service.state is None:
         return []
-    going_back = service.request.direction == REVERSE and service.record.began == REVERSE
-    if going_back and service.store.get("guarded"):
-        return []
     found = check_no_other_procedure(service) or check_store_state(service)
     return [found] if found else []
 
@@ -37,22 +34,19 @@ def check_store_usable(service: Service, _course: Course) -> Findings:
 def check_store_state(service: Service) -> Refusal | None:
     """A refusal for the store's state alone."""
     code = service.store.get("code")
-    if not code or (requested_repair(service) and code == MISPLACED) or service.began_on_timelock:
+    if not code:
+        return check_closed_by_rollback(service)
+    if (requested_repair(service) and code == MISPLACED) or service.began_on_timelock:
         return None
     reason, began = service.store["reason"], service.record.began
     if code == MISPLACED and began in (REVERSE, RENAME):
         return Refusal(code, reason, _BRING_IT_BACK)
-    taken_back = service.store.get("guarded") and not began and not service.on_timelock
-    return Refusal(code, reason, _OPEN_IT if taken_back else None)
+    return Refusal(code, reason)
 
 
 _BRING_IT_BACK = (
     "Start nothing. A repair cannot move the backup during a rollback or a rename. Move it by hand, as 'A number is"
     " to be written by hand' in the runbook says."
-)
-_OPEN_IT = (
-    "Somebody rolled the service back by hand, and left the backup. Its embedded timestamps go on from the live bound,"
-    " but nothing migrates it. 'A number is to be written by hand' in the runbook says how to remove the backup."
 )
 
 
@@ -142,11 +136,9 @@ def check_bound_is_highest(service: Service, _course: Course) -> Findings:
 
     A store restored to an older state is allowed if the nodes are on TimeLock, since it does not affect them.
     """
-    if service.state is None:
+    if service.state is None or is_rolling_back(service):
         return []
-    # A guarded bound outside a rollback is live, so it must not be below any known number.
-    is_live = service.store.get("guarded") and service.record.began != REVERSE
-    store: StoreLook = {**service.store, "state": ACTIVE} if is_live else service.store
+    store = service.store
     wrong = contradiction(store, service.record.document, service.fresh_timestamp, service.lost_its_invalidation)
     if wrong is None:
         return []
@@ -158,6 +150,7 @@ def check_bound_is_highest(service: Service, _course: Course) -> Findings:
 OF_A_HANDOVER = (
     check_store_was_read,
     note_began_on_timelock,
+    note_closed,
     check_not_rolled_back_by_hand,
     check_store_usable,
     check_rights,

@@ -17,6 +17,7 @@ from ...timelock.servers import parse_server
 from ..course import MIGRATE, RENAME, REVERSE, Course
 from ..facts import Findings, Service
 from ..nodes import EMBEDDED_MODES, TIMELOCK, Node
+from .closed_store import find_unrecorded_invalidation, is_rolling_back, refuses_timelock_starts
 from .configuration_checks import is_on_another_timelock
 from .manual_migration import refuse_unseen_nodes
 from .record_checks import check_record_knows_runs
@@ -91,7 +92,7 @@ _STOP_IT = (
 
 def check_not_live_beside_timelock(service: Service, _course: Course) -> list[Refusal]:
     """A refusal for a bound that a rollback has made live, beside nodes that are configured for TimeLock."""
-    if service.state != ACTIVE and service.live and service.on_timelock and not service.run_is_at_it:
+    if is_rolling_back(service) and service.on_timelock and not service.run_is_at_it:
         return [refuse_live_bound(service)]
     return []
 
@@ -113,6 +114,9 @@ def check_not_active_under_timelock(service: Service, _course: Course) -> Findin
     if not _is_active_under_timelock(service):
         return []
     unaware = _unaware(service)
+    may_serve = [node for node in service.read if node.mode == TIMELOCK and node.serves and node.name not in unaware]
+    if refuses_timelock_starts(service) and service.no_run_switched and not may_serve:
+        return [refuse_live_bound(service, _KEPT_OUT)]
     refusals: Findings = [_not_restarted_on_active(service, unaware)] if unaware else []
     refusal = _active(service)
     if refusal is None:
@@ -130,7 +134,8 @@ def accepted_as_active(service: Service) -> list[Refusal]:
 
 
 def _is_active_under_timelock(service: Service) -> bool:
-    return service.state == ACTIVE and bool(service.on_timelock) and not service.record.client_may_migrate
+    has_own_check = service.record.client_may_migrate or is_rolling_back(service)
+    return service.state == ACTIVE and bool(service.on_timelock) and not has_own_check
 
 
 def _unaware(service: Service) -> list[str]:
@@ -201,6 +206,10 @@ def _given_out_twice(service: Service) -> str | None:
     return _WHETHER_IT_WAS_AHEAD if left_live else None
 
 
+_KEPT_OUT = (
+    "The store is closed since the rollback, so no start with that file succeeds. Processes from before it may go on."
+    " Give these nodes their embedded file again, also in whatever deploys it, and start what is down."
+)
 _WITHOUT_PROOF = (
     "Start nothing. The bound is TS, the number that the run recorded after the stop, so nobody has used it since."
     " See on every host that no node runs but those on TimeLock. Then set timelock_accept_unproven to what you have"
@@ -243,7 +252,7 @@ def find_drift(service: Service) -> list[Refusal]:
     as for any live bound. If the store is unreadable or inconclusive, the nodes alone are judged.
     """
     undone = [Refusal("config-rewritten", f"{found}.") for found, alarms in _rewritten(service) if alarms]
-    return undone + _drifted(service)
+    return undone + _drifted(service) + find_unrecorded_invalidation(service)
 
 
 def note_rewritten_at_start(service: Service) -> list[str]:

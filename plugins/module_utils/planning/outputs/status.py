@@ -33,7 +33,7 @@ from .table import aligned, note_lines
 MUST_NOT_BE = (
     "timestamps-went-back",
     "store-reactivated", "config-mixed-active", "timelock-behind-backup", "bound-below-record", "bound-contradicted",
-    "config-rewritten", "config-drifted", "config-other-timelock", "node-on-old-service",
+    "config-rewritten", "config-drifted", "config-other-timelock", "node-on-old-service", "invalidated-after-rollback",
 )  # fmt: skip
 """Codes of states that must never occur, beyond blocking a handover. The status points to the first one found."""
 

@@ -11,6 +11,7 @@ from typing import Mapping, NamedTuple, Optional
 from ...bound import ACTIVE
 from ...printable import limit_to, printable
 from ...refusal import Refusal
+from ..checks.closed_store import CLOSED
 from ..course import (
     GO_BACK,
     LEFT_ALONE,
@@ -279,6 +280,7 @@ def _failed(
     again = None if any(one["code"] in _NOT_FOR_THIS_SERVICE for one in causes) else playbook
     was_touched = bool((voice.get("timelock_intent") or {}).get("document"))
     needs = service.rollback_needs if (voice.get("timelock_restored") or {}).get("bound") else []
+    needs = [*needs, *_describe_closed(end, now)]
     if again == f"{ABORT}.yml":
         again = after_interruption([service], again)[0].do
     return Failed.of(service.service, result, causes, needs, now, None if was_touched else again, end["missing"])
@@ -357,6 +359,16 @@ def as_text(number: int | None) -> str | None:
     return None if number is None else str(number)
 
 
+def _describe_closed(end: dict, now: ServicePlan | None) -> list[str]:
+    """Return the sentences on a store that a rollback has left closed."""
+    notes = now.notes if now and (end["outcome"] == REVERSED or end["turned_back"]) else ()
+    lines = [f"{note}." for note in notes if note.startswith(CLOSED)]
+    return [*lines, _NOT_OPENED] if lines and end["already"] else lines
+
+
+_NOT_OPENED = "timelock_reverse_opens_store does not open it afterwards: see 'A closed store' in the runbook."
+
+
 def _lines(service: ServicePlan, end: dict, now: ServicePlan | None, command_for: CommandFor) -> list:
     name, lines = service.service, []
     state = availability(states_of(now)) if now and service.todo != NEW else None
@@ -384,6 +396,7 @@ def _lines(service: ServicePlan, end: dict, now: ServicePlan | None, command_for
         lines.append(f"{name}: in step '{end['failure']['step']}': {end['failure']['msg']}")
     if end["left"]:
         lines.append(f"{name}: {end['left']}.")
+    lines += [f"{name}: {line}" for line in _describe_closed(end, now)]
     if end["in_part"]:
         lines.append(f"{name}: {end['in_part']}. Nodes: {end['nodes']}.")
     if end["watched_seconds"] is not None:

@@ -122,7 +122,7 @@ def _both(table: str, live: int | None, backup: int) -> StoreState:
     if live is None:
         found = f"{table} has a backup, {backup}, and no row ts: AtlasDB would start again at 10000"
     elif live > backup and not out_of_range(live):
-        return StoreState(AMBIGUOUS, live, backup, "bound-ambiguous", f"{found}.", guarded=True)
+        return StoreState(ACTIVE, bound=live, guarded=True)
     return StoreState(AMBIGUOUS, code="bound-ambiguous", reason=f"{found}.")
 
 
@@ -153,7 +153,7 @@ def _shown(value: bytes | None) -> str:
 
 
 def invalidating(keyspace: str, cells: Cells) -> str:
-    """AtlasDB's own batch: the live number becomes the backup."""
+    """AtlasDB's own batch: the live number becomes the backup, also in the place of one that guards the store."""
     return batch(keyspace, [(LIVE, cells.live, INVALID), (BACKUP, cells.backup, cells.live)])
 
 

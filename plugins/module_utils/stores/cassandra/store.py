@@ -166,7 +166,7 @@ class CassandraStore(Store):
             if is_restored(state, at_least, guarded):
                 return None
             number = next_bound(state, at_least, self._record.read())
-            return cassandra_row.restoring(self._keyspace, cells, number, guarded)
+            return cassandra_row.restoring(self._keyspace, cells, number, guarded or state.guarded)
 
         return self._effect(guard, decide)
 

@@ -200,7 +200,7 @@ class PostgresStore(Store):
                 raise another_number(number, expected_bound)
             if state.state == INVALIDATED:
                 return False
-            postgres_table.rename(cursor, place, self._table, LIVE, LEGACY)
+            postgres_table.invalidate(cursor, place, self._table, state.guarded)
             return True
 
         return self._effect(guard, decide, lambda state: state.state == INVALIDATED and state.backup == expected_bound)
@@ -232,7 +232,7 @@ class PostgresStore(Store):
                 postgres_table.open_up(cursor, place, self._table)
             return state.guarded
 
-        return self._effect(guard, decide, lambda state: state.state == ACTIVE and not state.code)
+        return self._effect(guard, decide, lambda state: state.state == ACTIVE and not (state.code or state.guarded))
 
     def _effect(self, guard: Guard | None, decide, is_achieved) -> Change:
         """Run ``decide(cursor, place, before)``, which returns whether it changed anything, and read back.

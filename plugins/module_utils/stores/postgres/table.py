@@ -173,12 +173,11 @@ def classify(table: str, columns: list, rows: list) -> StoreState:
 
 def _both(table: str, columns: list, rows: list) -> StoreState:
     """The state with both columns. AtlasDB's migration refuses it; its embedded service reads only the live column."""
-    reason = f"{table} has both columns, {LIVE} and {LEGACY}."
     if len(rows) == 1:
         live, legacy = (rows[0][columns.index(name)] for name in (LIVE, LEGACY))
         if legacy is None and _is_whole(live) and not out_of_range(int(live)):
-            return StoreState(AMBIGUOUS, bound=int(live), code="bound-ambiguous", reason=reason, guarded=True)
-    return _ambiguous("bound-ambiguous", reason)
+            return StoreState(ACTIVE, bound=int(live), guarded=True)
+    return _ambiguous("bound-ambiguous", f"{table} has both columns, {LIVE} and {LEGACY}.")
 
 
 def lock(cursor, place: Place, name: str) -> None:
@@ -220,6 +219,13 @@ def open_up(cursor, place: Place, name: str) -> None:
     """Drop the column that ``guard`` added."""
     statement = sql.SQL("ALTER TABLE {} DROP COLUMN {}").format(_identifier(place, name), sql.Identifier(LEGACY))
     cursor.execute(statement)
+
+
+def invalidate(cursor, place: Place, name: str, is_guarded: bool) -> None:
+    """Make the live number the backup. The column of a guard goes in the same transaction."""
+    if is_guarded:
+        open_up(cursor, place, name)
+    rename(cursor, place, name, LIVE, LEGACY)
 
 
 def filled_table(cursor, login: str, at_start: str | None) -> str | None:

@@ -64,14 +64,14 @@ def statements_of(cursor: Cursor, place: Place, name: str, trial: Trial) -> list
     """The statements of the ``trial``, from the functions that run them later. Writes nothing."""
     script, state = _Script(cursor), postgres_table.state(cursor, place, name)
     login = postgres_login.state(cursor, trial.login) if trial.login else None
-    is_enabled = login is None or login.enabled
+    is_enabled, is_guarded = login is None or login.enabled, state.guarded
     for change in trial.changes:
         script.change = change
         if change == (SHUT_OUT if is_enabled else LET_IN):
             is_enabled = not is_enabled
             postgres_login.put(script, trial.login or "", is_enabled)
         elif change == INVALIDATE:
-            postgres_table.rename(script, place, name, LIVE, LEGACY)
+            postgres_table.invalidate(script, place, name, is_guarded)
         elif change == RESTORE:
             if state.state == INVALIDATED or INVALIDATE in trial.changes:
                 postgres_table.rename(script, place, name, LEGACY, LIVE)
@@ -84,6 +84,7 @@ def statements_of(cursor: Cursor, place: Place, name: str, trial: Trial) -> list
             script.execute(sql.SQL(f"SELECT {LIVE} FROM {{}}").format(sql.Identifier(place.schema or "", name)))
         elif change == OPEN:
             postgres_table.open_up(script, place, name)
+            is_guarded = False
     return script.statements
 
 

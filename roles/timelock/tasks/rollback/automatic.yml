@@ -46,7 +46,7 @@
   vars: {timelock_step: reverse_start_others}
   when: timelock_goes_on
 
-- name: (8/8) Open the store, and report
+- name: (8/8) Report
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: reverse_report, timelock_step_file: rollback/open_and_report.yml}
 

@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Open the store, and report
+- name: Report
   block:
-    - name: Open the store for a later migration, now that every node serves on it
+    - name: Leave the store closed, or open it if that is wanted
       atlasdb.timelock.handover_step:
         step: reverse_open
       delegate_to: "{{ timelock_delegate }}"

@@ -32,6 +32,13 @@
       register: timelock_read_back
       when: timelock_is_coordinator
 
+    - name: Open the store if a rollback has closed it
+      atlasdb.timelock.handover_step:
+        step: open_for_client
+      delegate_to: "{{ timelock_delegate }}"
+      become: false
+      when: timelock_is_coordinator
+
     - name: See what its log tells of earlier starts
       ansible.builtin.command:
         # Line numbers distinguish a repeated message from an old one.

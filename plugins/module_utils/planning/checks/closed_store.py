@@ -1,0 +1,84 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Checks of a store that a rollback has closed to the client's own migration.
+
+Sources of the client's messages: AtlasDB InvalidationRunner.java and CassandraTimestampBackupRunner.java.
+"""
+
+from __future__ import annotations
+
+from ...refusal import Refusal
+from ..course import MIGRATE, MIGRATED, RENAMED, REVERSE, REVERSED, Course
+from ..facts import Findings, Service
+from .client_migration import AUTOMATED, unsuitable
+
+CLOSED = "its store is closed"
+"""The prefix of the note on such a store."""
+
+_CLIENT_ERRORS = {
+    "relational": "last_allocated column still exists",
+    "cassandra": "both backup and active timestamp bounds readable",
+}
+_OPEN_IT = (
+    "Somebody rolled the service back by hand, and left the backup. Its embedded timestamps go on from the live bound,"
+    " but nothing migrates it. 'A number is to be written by hand' in the runbook says how to remove the backup."
+)
+
+
+def is_rolling_back(service: Service) -> bool:
+    """Return whether an unfinished rollback has made the bound live, and has not opened the store."""
+    return bool(service.store.get("guarded")) and service.record.began == REVERSE
+
+
+def _was_rolled_back(service: Service) -> bool:
+    """Return whether a rollback has ended, and no migration since.
+
+    A rehearsal or a failed migration replaces its outcome. The timestamp of TimeLock that it has recorded stays.
+    """
+    record, outcome = service.record, service.record.document.get("outcome")
+    is_embedded = record.left_embedded or (record.began == MIGRATE and outcome not in (MIGRATED, RENAMED))
+    return is_embedded and (outcome == REVERSED or "fresh" in record.numbers)
+
+
+def check_closed_by_rollback(service: Service) -> Refusal | None:
+    """Refuse a closed store that no rollback on record explains: its bound may be below TimeLock's timestamps."""
+    if not service.store.get("guarded") or is_rolling_back(service) or _was_rolled_back(service):
+        return None
+    found = (
+        f"The store has a backup, or its column, beside the live bound {service.store['bound']}, and no rollback on"
+        " record has left it so."
+    )
+    return Refusal("bound-ambiguous", found, None if service.record.began or service.on_timelock else _OPEN_IT)
+
+
+def _is_left_closed(service: Service) -> bool:
+    is_at_rest = bool(service.read) and not service.record.unfinished
+    return bool(service.store.get("guarded")) and is_at_rest and _was_rolled_back(service)
+
+
+def refuses_timelock_starts(service: Service) -> bool:
+    """Return whether a start on TimeLock fails. A client without a migration of its own does not read the store."""
+    return _is_left_closed(service) and not any(unsuitable(AUTOMATED, node.config) for node in service.read)
+
+
+def note_closed(service: Service, _course: Course) -> Findings:
+    """Return a note on what a start with a file for TimeLock does after a rollback."""
+    if refuses_timelock_starts(service):
+        error = _CLIENT_ERRORS[service.config["shared"]["store"]]
+        return [f"{CLOSED}: until a run migrates it, a start with a file for TimeLock fails with '{error}'"]
+    if _is_left_closed(service):
+        return [f"{CLOSED}, but AtlasDB before 0.253.2 ignores that: a start with a file for TimeLock corrupts data"]
+    return []
+
+
+def find_unrecorded_invalidation(service: Service) -> list[Refusal]:
+    """Return an alarm for an invalidation that follows a rollback. A run would have recorded its intent before."""
+    if not service.invalidated or service.record.unfinished or not _was_rolled_back(service):
+        return []
+    found = (
+        f"{service.name} was rolled back, and its store has been invalidated since, by no run on record. If a node has"
+        " migrated it while others served, timestamps went back."
+    )
+    return [Refusal("invalidated-after-rollback", found)]
