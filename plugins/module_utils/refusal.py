@@ -33,8 +33,8 @@ CODES = {
     "inventory-service-split": Code("plan", "Use --limit with whole services: name the service's group."),
     "inventory-node-missing": Code(
         "plan",
-        "Put every node of the service into its group. If one is gone for good, and no process of it is left, name it"
-        " in timelock_accept_unproven, with the reason: nothing then proves that it is gone.",
+        "Put every node of the service into its group, also one whose host is dead. Name that one in"
+        " timelock_confirmed_down: nothing then proves that it is down.",
     ),
     "inventory-node-shared": Code(
         "plan",
@@ -61,8 +61,8 @@ CODES = {
     ),
     "inventory-changed": Code(
         "any",
-        "If a node is gone for good, see 'A node is gone for good' in the runbook. Otherwise give the group the"
-        " members that it had when that run began.",
+        "Put that node into the service's group again. If it is gone for good, name it in timelock_confirmed_down: see"
+        " 'A node is gone for good' in the runbook.",
     ),
     "inventory-namespace-shared": Code(
         "plan",
@@ -376,6 +376,11 @@ CODES = {
         "status",
         "Stop that node now: it issues timestamps from memory.",
     ),
+    "second-timestamp-service": Code(
+        "any",
+        "Stop that client now, and start no node before: beside it they would issue timestamps out of order, which"
+        " corrupts the service's data.",
+    ),
     "reverse-unfinished": Code("plan", "Finish that rollback first."),
     "server-cluster-split": Code("plan", "Run without --limit: what one server may do depends on all the others."),
     "server-config-invalid": Code("plan", "Correct the variables of the role timelock_server."),
@@ -466,3 +471,14 @@ class Refusal(Exception):
         """The refusal as the result of a failed module."""
         said = {"code": self.code, "found": self.found, "do": self.do, "msg": str(self)}
         return {"failed": True, "changed": False, **said}
+
+
+class FailedStart(Refusal):
+    """A node does not serve after its start. ``cause`` says why, without the evidence that ``found`` has too."""
+
+    def __init__(self, code: str, found: str, do: str, cause: str):
+        super().__init__(code, found, do)
+        self.cause = printable(cause)
+
+    def result(self) -> dict:
+        return {**super().result(), "cause": self.cause}

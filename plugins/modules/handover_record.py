@@ -59,6 +59,15 @@ options:
         the lock since, the plan may be out of date, and V(taken) refuses with C(plan-stale).
       - By default the lock is taken even if another run held it in between.
     type: int
+  sides:
+    description:
+      - Where each node may take timestamps. V(taken) writes it into the document together with the lock.
+    type: dict
+  planned_sides:
+    description:
+      - The C(sides) in the document when O(sides) was worked out; left out if there were none. If they have changed
+        since, V(taken) refuses with C(plan-stale).
+    type: dict
   changes:
     description:
       - The values to write into the document, by key. C(numbers) is a dictionary of timestamps that can only increase.

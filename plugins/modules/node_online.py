@@ -135,6 +135,10 @@ held:
   returned: when the change of the file was refused on a host
   type: bool
   version_added: 0.5.0
+cause:
+  description: Why the node does not serve, in a line from its log or its manager.
+  returned: if the start has failed
+  type: str
 started:
   description: Whether the service was started by this call, or would be in check mode.
   returned: when it got that far

@@ -12,7 +12,7 @@ from typing import Any
 
 from ..node.files.epoch import Run
 from ..node.files.switching import SWITCHED
-from ..refusal import Refusal
+from ..refusal import FailedStart, Refusal
 from . import offline
 from .cause import cause_of
 from .kubectl import FIELD_MANAGER, name_of
@@ -56,7 +56,7 @@ def await_service(workload: Workload, run: Run) -> dict[str, Any]:
             _make_pod(workload, replicas, 0)
             cause = cause_of(workload)
             found = f"{workload.name} does not serve after its start: {cause.line.rstrip('.')}. {cause.evidence}"
-            raise Refusal("node-unhealthy", found, _SEE_LOG)
+            raise FailedStart("node-unhealthy", found, _SEE_LOG, cause.line)
         # A StatefulSet waits for such a pod for ever.
         workload.delete([pod for pod in workload.pods if is_gated(pod.spec)])
         if workload.starts_in_turn and (workload.skipped or failing or waited > 1 / 2 or _may_await_quorum(workload)):

@@ -10,7 +10,7 @@ import time
 from typing import NamedTuple
 
 from ..look import Hashes, HealthAnswer, Marker, Rewritten, Sight, Switched
-from ..refusal import Refusal
+from ..refusal import FailedStart, Refusal
 from . import offline, staging
 from .commands import launch, logind
 from .commands.as_service import resolve_for
@@ -417,7 +417,7 @@ class Starting:
         rewritten = f" The start has rewritten {paths}." if paths else ""
         do = _MORE_MEMORY if told.ended == OUT_OF_MEMORY else do
         do = FREE_THE_PORT if taken else disk.FREE_SPACE if told.is_full else do
-        raise Refusal(missing.code, f"{found}{rewritten} {said}", do)
+        raise FailedStart(missing.code, f"{found}{rewritten} {said}", do, line or missing.what)
 
     def _outlive_login(self, how: launch.Launch, look: Look) -> bool:
         """Take the service out of any session that it is still in, and return whether it outlives that."""

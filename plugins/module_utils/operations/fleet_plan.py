@@ -146,6 +146,7 @@ def fleet_plan(caller: Caller, **params: Any) -> Result:
         "highest_issued": params["highest_issued"],
         "way_out": params["way_out"],
         "choices": params["choices"],
+        "own_run": params["own_run"],
         "is_automatic": params["automatic"],
         "resolve": lru_cache(maxsize=None)(current_route().addresses_of),
     }

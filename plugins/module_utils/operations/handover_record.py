@@ -15,9 +15,9 @@ from ..refusal import Refusal
 from ..run.holder import holder_gone, holder_lives, refuse_suspended
 from ..run.operation import Caller, Result, operation
 from ..stores.interface import Store
-from ..stores.lock import describe, must_take, next_epoch, noted, released_by, require_guard
+from ..stores.lock import Claim, describe, must_take, noted, released_by, require_guard, taken
 from ..stores.opening import open_store
-from ..stores.record import Document, Holder, Record
+from ..stores.record import Document, Holder, Record, Sides
 
 ARGUMENT_SPEC = {
     "kvs": KVS,
@@ -29,6 +29,8 @@ ARGUMENT_SPEC = {
     "take_over": {"type": "str"},
     "obeyed_epoch": {"type": "int", "default": 0},
     "planned_epoch": {"type": "int"},
+    "sides": {"type": "dict"},
+    "planned_sides": {"type": "dict"},
     "changes": {"type": "dict", "default": {}},
     "kvs_identity": {"type": "dict"},
 }
@@ -48,6 +50,8 @@ def handover_record(
     take_over: str | None = None,
     obeyed_epoch: int = 0,
     planned_epoch: int | None = None,
+    sides: Sides | None = None,
+    planned_sides: Sides | None = None,
     changes: Document | None = None,
     kvs_identity: Identity | None = None,
 ) -> Result:
@@ -61,11 +65,12 @@ def handover_record(
         before = store.record()
         if state == "taken":
             holder = {**(holder or {}), "run_id": run_id}
+            claim = Claim(sides, planned_sides) if sides else None
             if not caller.check_mode:
-                return _result(before, store.take_lock(holder, service, take_over, obeyed_epoch, planned_epoch))
+                return _result(before, store.take_lock(holder, service, take_over, obeyed_epoch, planned_epoch, claim))
             if not must_take(before, service, run_id, take_over, planned_epoch):
                 return _result(before, before)
-            return _result(before, Record(next_epoch(before, obeyed_epoch), holder, before.document if before else {}))
+            return _result(before, taken(before, holder, obeyed_epoch, claim))
         if state == "freed":
             return _free(store, before, run_id, caller.check_mode)
         guard = Guard(run_id, epoch)

@@ -14,11 +14,12 @@ from ..bound import ACTIVE, INVALIDATED
 from ..look import Config
 from ..node.files import switching
 from ..refusal import Refusal
-from ..stores.record import Holder
+from ..stores.record import Holder, Sides
 from ..timelock.servers import in_common, places
 from .course import MIGRATE, NEW_LIST, RENAME, REVERSE
 from .nodes import TIMELOCK, Node
 from .on_record import OnRecord
+from .starts import timelock_side
 from .store_look import StoreLook, never_held_a_bound
 
 Findings = List[Union[Refusal, str]]
@@ -113,21 +114,56 @@ class Service:
     timelock: Timelock
     request: Request
     absent: tuple[str, ...] = ()
+    confirmed_down: tuple[str, ...] = ()
+    """The nodes for which the operator's confirmation stands in for a proof: see confirmation.py."""
 
     @cached_property
     def record(self) -> OnRecord:
         return OnRecord(self.store.get("record") or {})
 
     @cached_property
-    def sides_on_record(self) -> Mapping[str, str]:
-        """Where each node may live, as the unfinished run has written down: see sides.py.
+    def noted_sides(self) -> Sides:
+        """The record's sides; empty if there are none, or if a later write may be missing.
 
-        That says nothing once another run has had the lock without writing it anew, as an earlier release does. Nor
-        does it after a failover, which may have lost the last write.
+        A failover may have lost one. And an earlier release takes the lock without writing them: they then count only
+        if nodes are still held, and none has obeyed that run.
         """
-        noted, timeline = self.record.document.get("sides"), (self.store.get("identity") or {}).get("timeline")
-        is_current = noted and noted.get("epoch") == self.record.epoch and noted.get("timeline") == timeline
-        return noted["nodes"] if noted and self.record.unfinished and is_current else {}
+        noted = self.record.document.get("sides") or Sides()
+        if not noted or noted.get("timeline") != (self.store.get("identity") or {}).get("timeline"):
+            return {}
+        is_untouched = any(node.hold for node in self.nodes) and self.record.unfinished
+        is_untouched = is_untouched and max(node.obeyed_epoch for node in self.nodes) == noted.get("epoch")
+        return noted if noted.get("epoch") == self.record.epoch or is_untouched else {}
+
+    @cached_property
+    def sides_on_record(self) -> Mapping[str, str]:
+        """Where each node may live that the record knows. ``sides.sides_now`` narrows that by what was read."""
+        sides = self.noted_sides.get("nodes") or self.record.sides_by_outcome
+        return {name: side for name, side in sides.items() if name not in self.gone}
+
+    @cached_property
+    def gone(self) -> list[str]:
+        """The nodes that leave the record: they could not be read, and the operator has confirmed them to be down."""
+        return [name for name in self.confirmed_down if name not in (*self.names, *self.absent)]
+
+    @cached_property
+    def is_cornered(self) -> bool:
+        """Whether an unfinished rollback or rename back waits for an absent node on the namespace that it leaves.
+
+        It has then let no node start elsewhere, so the service can turn around and join that node.
+        """
+        document = self.record.document
+        goes_back = self.record.began == REVERSE or (self.record.began == RENAME and document.get("renames_back"))
+        if not goes_back or not self.invalidated or document.get("highest_issued"):
+            return False
+        present, left = [node.name for node in self.nodes if not node.is_absent], timelock_side(document["namespace"])
+        return any(side == left for name, side in self.sides_on_record.items() if name not in present)
+
+    @property
+    def turns_around(self) -> bool:
+        """Whether the request takes a cornered service to the namespace that its unfinished run was leaving."""
+        migrates = self.request.direction == MIGRATE and not (self.request.rehearsal or self.request.repair)
+        return self.is_cornered and (migrates if self.record.began == REVERSE else self.is_to_be_renamed_back)
 
     @cached_property
     def names(self) -> list[str]:
@@ -188,7 +224,8 @@ class Service:
     @property
     def must_be_healthy(self) -> bool:
         """Whether every node must serve. Health proves nothing, so only a migration that has not begun asks for it."""
-        return self.request.direction not in (REVERSE, RENAME) and not self.record.unfinished
+        takes_along = self.invalidated and bool(self.record.document.get("outcome")) and not self.record.left_embedded
+        return self.request.direction not in (REVERSE, RENAME) and not (self.record.unfinished or takes_along)
 
     @cached_property
     def on_timelock(self) -> list[str]:
@@ -278,15 +315,27 @@ class Service:
         """The names of the nodes that already have the target namespace of an unfinished rename."""
         return [node.name for node in self.read if node.namespace == self.renaming_to]
 
+    @cached_property
+    def may_be_renamed(self) -> bool:
+        """Whether any node may have used the target namespace of an unfinished rename, even one that is gone now."""
+        if self.renaming_to is None:
+            return False
+        noted, document = self.noted_sides, self.record.document
+        if self.renamed or noted.get("renamed") or document.get("renames_back"):
+            return True
+        if noted:
+            return timelock_side(self.renaming_to) in (noted["open"], *noted["nodes"].values())
+        return not set(document["nodes"]) <= {node.name for node in self.read}
+
     @property
     def is_to_be_renamed_back(self) -> bool:
         """Whether the request is to undo an unfinished rename, by a rename to the namespace that it was leaving.
 
-        Only a namespace that was brought above the other one can be left, and a renamed node shows that it was.
+        Only a namespace that was brought above the other one can be left, as it is once a node may start there.
         """
         document = self.record.document
         asked = self.request.direction == RENAME and self.request.rename_to == document.get("renamed_from")
-        return asked and self.renaming_to is not None and bool(self.renamed) and not document.get("renames_back")
+        return asked and self.may_be_renamed and (self.is_cornered or not document.get("renames_back"))
 
     @cached_property
     def lost_its_invalidation(self) -> bool:

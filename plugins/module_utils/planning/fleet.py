@@ -16,6 +16,7 @@ from ..stores.record import Holder
 from .checks import fence, inventory, kept_plan
 from .checks.dependents import dependents, depends, unseen, words
 from .checks.shared_files import shared_file_facts
+from .confirmation import with_confirmed
 from .course import LEFT_ALONE, MIGRATE, MOVES, NOTHING, REFUSED, RENAME
 from .facts import Request, Service, Timelock
 from .next_command import next_command
@@ -50,6 +51,8 @@ class Settings(TypedDict, total=False):
     highest_issued: str | None
     is_automatic: bool
     """Whether a failed run is rolling back by itself."""
+    own_run: str | None
+    """The run whose last reading this is."""
     way_out: str | None
     choices: dict[str, Any]
     holder_gone: Callable[[Holder], bool]
@@ -88,7 +91,6 @@ def plan_fleet(nodes: list[FleetNode], stores: Stores, timelock: dict, settings:
         for name, members in services.items()
     }
     between = (
-        inventory.split_services(services, settings["playing"]),
         inventory.shared_nodes(services),
         inventory.shared_runtimes(services, stores),
         inventory.shared_bounds(identified),
@@ -114,9 +116,11 @@ def plan_fleet(nodes: list[FleetNode], stores: Stores, timelock: dict, settings:
             "namespaces": {other: own[0] for other, own in identified.items() if other != name},
         })  # fmt: skip
         said = Timelock(tuple(astray), tuple(timelock["namespaces"]), {}) if astray else Timelock.of(timelock)
-        service = Service(name, read[name], store, said, request)
+        service = _with_confirmation(Service(name, read[name], store, said, request), members, settings)
+        taking_part = [member for member in members if member["name"] in service.names]
+        split = inventory.split_services({name: taking_part}, settings["playing"]).values()
         service = without_timelock(service) if settings.get("is_automatic") else service
-        plan = plan_service(service, found)._replace(**shared[name])
+        plan = plan_service(service, [*split, *found])._replace(**shared[name])
         plan = plan._replace(next=next_command(service, plan, found)._asdict())
         plan = _as_way_out(service, plan, settings) if way_out else plan
         plan = plan if binding is None else kept_plan.hold_to(binding, name, plan)
@@ -148,6 +152,15 @@ def plan_fleet(nodes: list[FleetNode], stores: Stores, timelock: dict, settings:
         "depends": edges,
         "clients": clients,
     }
+
+
+def _with_confirmation(service: Service, members: list[FleetNode], settings: Settings) -> Service:
+    """Return the ``service`` with timelock_confirmed_down, which ends for a node once this run may have started it."""
+    named = {name for member in members for name in member.get("confirmed_down", ())}
+    if settings.get("is_automatic") or settings.get("own_run"):
+        named -= set(settings["playing"])
+    left_out = ServicePlan.of(kept_service(settings["kept"], service.name)).confirmed_down if named else ()
+    return with_confirmed(service, named, left_out)
 
 
 def choice_of(name: str, settings: Settings) -> Choice:

@@ -16,12 +16,12 @@ from ..refusal import Refusal
 from .checks.manual_migration import needed_repair
 from .checks.node_checks import DOWN
 from .checks.record_checks import refuse_locked
+from .confirmation import confirmed_on_record, unproved_nodes, with_confirmed
 from .course import MOVES, NEW_LIST, RENAME, REVERSE, ROLLING
 from .facts import Service
 from .nodes import EMBEDDED_MODES, HELD
 from .service import plan_service
 from .service_plan import ServicePlan
-from .sides import why_absent
 from .ways_out import ABORT, RESUME, Choice, asking, choose, number_to_vouch_for, takes_nodes_along, timelock_is_away
 
 MIGRATE_ALL = "migrate.yml"
@@ -29,6 +29,9 @@ MIGRATE_ALL = "migrate.yml"
 
 NUMBER = "NUMBER"
 """Stands in a command for the number that only the operator can name for a lost TimeLock."""
+
+
+CONFIRMED_DOWN = "timelock_confirmed_down"
 
 
 class Next(NamedTuple):
@@ -39,7 +42,7 @@ class Next(NamedTuple):
     refusals: Sequence[Mapping[str, Any]] = ()
     """What must be fixed before the plan accepts ``do``."""
     otherwise: str | None = None
-    """What the plan accepts now, and takes the service back: to where it was, or to its embedded timestamps."""
+    """What the plan accepts now: it takes the service back, or goes on with nodes that are confirmed to be down."""
     again: str | None = None
     """What the last run has tried in vain, if the service needs nothing."""
     start: Sequence[str] = ()
@@ -75,7 +78,17 @@ def next_command(service: Service, plan: ServicePlan, found: Sequence[Refusal | 
     if stopped := _only_stopped(service, refusals):
         return Next(start=stopped)
     others = _fallbacks(service, wanted, is_stuck=bool(refusals) or service.is_down)
-    return Next(wanted.do, refusals, accepted(call for call in others if call and call.choice != wanted.choice))
+    otherwise = accepted(call for call in others if call and call.choice != wanted.choice)
+    return Next(wanted.do, refusals, otherwise or (_on_confirmation(service, found) if refusals else None))
+
+
+def _on_confirmation(service: Service, found: Sequence[Refusal | str]) -> str | None:
+    """Return the command that the plan accepts if the operator confirms that the nodes without a proof are down."""
+    confirmed = with_confirmed(service, unproved_nodes(service))
+    if confirmed.confirmed_down == service.confirmed_down:
+        return None
+    calls = filter(None, (_wanted(confirmed), _way_out(confirmed, ABORT)))
+    return next((call.do for call in calls if plan_service(asking(confirmed, call.choice), found).todo in MOVES), None)
 
 
 def _wanted(service: Service) -> Call | None:
@@ -85,14 +98,17 @@ def _wanted(service: Service) -> Call | None:
         repairs = bool(needed_repair(service))
         return resume or Call(_for(service, "repair.yml" if repairs else "migrate.yml"), Choice(repair=repairs))
     if resume:
-        may_be_down = any(node.is_down or node.mode == HELD or why_absent(node) for node in service.nodes)
+        may_be_down = any(node.is_down or node.mode == HELD or node.is_absent for node in service.nodes)
         return resume if may_be_down else None
     if record.rehearsal and service.state == ACTIVE and _has_failed(service):
         rolling = f"-e timelock_rehearse_rolling={str(record.rehearsal == ROLLING).lower()}"
         return Call(f"{_for(service, 'rehearse.yml')} {rolling}", Choice(rehearsal=record.rehearsal))
     if needed_repair(service):
         return Call("repair.yml", Choice(repair=True))
-    return None if service.done or service.request.is_new else Call(MIGRATE_ALL, Choice())
+    # The command for the whole fleet keeps the --limit of this call, which may have left a node out.
+    is_whole = all(node.facts for node in service.nodes) and not service.confirmed_down
+    do = MIGRATE_ALL if is_whole else _for(service, MIGRATE_ALL)
+    return None if service.done or service.request.is_new else Call(do, Choice())
 
 
 def _has_failed(service: Service) -> bool:
@@ -163,4 +179,6 @@ def _rename(service: Service, namespace: str | None) -> Call:
 
 
 def _for(service: Service, playbook: str) -> str:
-    return f"{playbook} {limit_to([service.request.limit])}"
+    named = [name for name in service.confirmed_down if name not in confirmed_on_record(service)]
+    option = f" -e {shlex.quote(CONFIRMED_DOWN + '=' + ','.join(named))}" if named else ""
+    return f"{playbook} {limit_to([service.request.limit])}{option}"

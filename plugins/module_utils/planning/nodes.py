@@ -17,6 +17,7 @@ from ..refusal import Refusal
 EMBEDDED_MODES = ("embedded", "leader")
 TIMELOCK = "timelock"
 HELD = "held"
+NOT_WRITABLE = "config-not-writable"
 
 _START_SECONDS = 120.0
 """For how long a node counts as starting, if its probe does not tell its atlasdb_start_timeout."""
@@ -47,6 +48,7 @@ class FleetNode(TypedDict, total=False):
     adopt_namespace: bool
     accept_unproven: str
     accept_identity: str
+    confirmed_down: list[str]
     migration: str
     is_new: bool
     variables: dict[str, str]
@@ -123,6 +125,13 @@ class Node:
     @property
     def mode(self) -> str | None:
         return self.config.get("mode")
+
+    @property
+    def is_absent(self) -> bool:
+        """Whether no run can work on it, because of its host or its disk."""
+        facts = self.facts
+        is_lost = facts.get("unreachable") or (facts.get("failed") and facts.get("code") in (None, NOT_WRITABLE))
+        return bool(is_lost) or any(problem["code"] == NOT_WRITABLE for problem in facts.get("problems") or [])
 
     @property
     def has_no_file(self) -> bool:

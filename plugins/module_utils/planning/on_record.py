@@ -11,6 +11,7 @@ from dataclasses import dataclass
 
 from ..stores.record import FlatRecord, Holder, Numbers
 from .course import MIGRATE, MIGRATED, REVERSED, WAS_PUT_BACK
+from .starts import EMBEDDED, UNKNOWN, timelock_side
 
 
 @dataclass(frozen=True)
@@ -74,6 +75,14 @@ class OnRecord:
         return not self.unfinished and (
             outcome == REVERSED or (procedure == MIGRATE and outcome not in (None, MIGRATED))
         )
+
+    @property
+    def sides_by_outcome(self) -> dict[str, str]:
+        """Where each node may live if the noted sides do not count: where a finished run has left it, or anywhere."""
+        document = self.document
+        ended = EMBEDDED if self.left_embedded else timelock_side(document.get("namespace"))
+        sides = dict.fromkeys((document.get("sides") or {}).get("nodes", ()), UNKNOWN)
+        return {**sides, **dict.fromkeys(document.get("nodes", ()), UNKNOWN if self.unfinished else ended)}
 
     @property
     def client_may_migrate(self) -> bool:

@@ -17,8 +17,10 @@ from .checks import first_start, node_checks, store_checks, timelock_checks, wal
 from .checks.configuration_checks import is_on_another_timelock, lists_of_servers
 from .checks.manual_migration import needed_repair, requested_repair
 from .checks.reach_checks import check_nodes_reach_timelock
+from .checks.second_service import find_second_service
 from .checks.timestamp_source_checks import find_drift, note_rewritten_at_start
 from .checks.workloads import check_workloads
+from .confirmation import note_confirmed
 from .course import GO_BACK, MIGRATE, MOVES, NEW, NEW_LIST, REFUSED, REHEARSE, RENAME, REVERSE, ROLLING, START, Course
 from .facts import Findings, Request, Service
 from .node_state import NodeState
@@ -58,11 +60,11 @@ def plan_service(service: Service, inventory_refusals: Iterable[Refusal | str]) 
     if todo == NEW:
         notes.append(new_service.NOTE)
     if todo in MOVES:
-        notes += node_checks.note_left_out(course)
+        notes += node_checks.note_left_out(course) + note_confirmed(service)
         stopped = [node for node in service.nodes if node.name in course.stop]
         notes += node_checks.note_stopped_along(stopped) + node_checks.note_unchecked_includes(stopped)
         notes += node_checks.note_inventory_slips(stopped) + node_checks.note_lost_settings(stopped)
-    drifted = find_drift(service) + wall_clock_checks.find_timestamps_going_back(service)
+    drifted = find_drift(service) + find_second_service(service) + wall_clock_checks.find_timestamps_going_back(service)
     plan = _seen(service)._replace(
         refusals=[refusal.result() for refusal in refusals], drifted=[one.result() for one in drifted], notes=notes
     )
@@ -153,6 +155,11 @@ def _seen(service: Service) -> ServicePlan:
         sides=sides.sides_now(service),
         accounted_for=sides.accounted_for(service),
         is_open=sides.is_open(service),
+        opened_side=sides.opened_side(service),
+        unlisted=list(sides.unlisted_sides(service)),
+        confirmed_down=list(service.confirmed_down),
+        may_be_renamed=service.may_be_renamed,
+        turns_around=service.turns_around,
     )
 
 
@@ -208,6 +215,6 @@ def _with_procedure(plan: ServicePlan, service: Service, present: Service) -> Se
         return plan._replace(
             namespace=service.request.rename_to,
             renamed_from=rename.former(service),
-            renames_back=service.is_to_be_renamed_back or goes_on_back,
+            renames_back=service.is_to_be_renamed_back != goes_on_back,
         )
     return plan

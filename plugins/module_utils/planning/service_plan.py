@@ -107,6 +107,12 @@ class ServicePlan(NamedTuple):
     """0.5.0: Those that need no new proof, since they are held and gone on record, or can only live at the goal."""
     absent: Sequence[str] = ()
     """0.5.0: Those that cannot be reached or written to, and that an unfinished run goes on without."""
+    unlisted: Sequence[str] = ()
+    """0.6.0: Further ones that may take timestamps: they are on record, and not in the inventory."""
+    confirmed_down: Sequence[str] = ()
+    """0.6.0: Those that the operator has confirmed to be down. One that was not read is not among ``nodes``."""
+    may_be_renamed: bool = False
+    """0.6.0: Whether any may have used the new namespace of an unfinished rename."""
 
     # The store, its record and its clients.
     store: str | None = None
@@ -201,6 +207,10 @@ class ServicePlan(NamedTuple):
     """0.5.0: Whether one of those cannot be proved gone, so that the run can only put the others back."""
     is_open: bool = False
     """0.5.0: Whether the unfinished run has taken all proofs that let nodes start at its goal, and they still hold."""
+    opened_side: str | None = None
+    """0.6.0: The side for which the unfinished run has taken those proofs."""
+    turns_around: bool = False
+    """0.6.0: Whether the run gives up a rollback or a rename back that waits for an absent node."""
     quorum: int = 1
     """0.5.0: How many nodes it takes for the run to go on."""
 

@@ -22,10 +22,8 @@ from .checks.reach_checks import check_nodes_reach_timelock
 from .checks.record_checks import check_no_other_procedure
 from .course import MIGRATE, MOVES, NEW_LIST, RENAME, REVERSE, Course
 from .facts import Service
-from .nodes import HELD, TIMELOCK, Node
+from .nodes import HELD, NOT_WRITABLE, TIMELOCK, Node
 from .starts import EMBEDDED, UNKNOWN, Standing, decide_starts, timelock_side
-
-NOT_WRITABLE = "config-not-writable"
 
 
 def side_of(node: Node) -> str:
@@ -42,23 +40,34 @@ def goal_of(service: Service) -> str:
 
 
 def sides_now(service: Service) -> dict[str, str]:
-    """Where each node may live. Only the record knows what a held node was told, and may still obey."""
-    sides = {node.name: _side_now(service, node) for node in service.nodes}
+    """Return where each node may live: those on record, read or not, and those of the inventory.
+
+    Only the record knows what a held node was told, and may still obey.
+    """
+    sides = {name: _side_on_record(service, name) for name in service.sides_on_record if name not in service.names}
+    sides.update({node.name: _side_now(service, node) for node in service.nodes})
     # A side names no cluster. The same namespace of another one has a counter of its own.
     if service.record.document.get("servers") and not service.same_cluster:
         return {name: side if side in (HELD, EMBEDDED) else UNKNOWN for name, side in sides.items()}
     return sides
 
 
+def _side_on_record(service: Service, name: str) -> str:
+    record = service.record
+    if name not in service.sides_on_record or (record.left_embedded and service.invalidated):
+        return UNKNOWN
+    if service.noted_sides or name not in record.document.get("nodes", ()):
+        return service.sides_on_record[name]
+    # All were gone when TS was read, and none has taken a block since. A later run may have further nodes.
+    is_handed_over = service.invalidated and record.is_ts(service.store["backup"]) and not has_ended(service)
+    is_unnoted = service.request.direction == MIGRATE and _relies_on_record(service)
+    return goal_of(service) if is_handed_over and is_unnoted else service.sides_on_record[name]
+
+
 def _side_now(service: Service, node: Node) -> str:
     if _may_start_unseen(service, node):
         return UNKNOWN
-    # All were gone when TS was read, and none has taken a block since. A later run may have further nodes.
-    is_handed_over = service.invalidated and service.record.is_ts(service.store["backup"]) and not has_ended(service)
-    is_unnoted = service.request.direction == MIGRATE and _relies_on_record(service) and not service.sides_on_record
-    if is_handed_over and is_unnoted:
-        return goal_of(service)
-    noted = service.sides_on_record.get(node.name, goal_of(service) if _has_arrived(service, node) else UNKNOWN)
+    noted = _side_on_record(service, node.name)
     # Unless a rollback has proved it gone, such a node may have a block from before the invalidation.
     if noted == EMBEDDED and not service.live and service.record.began != REVERSE:
         noted = UNKNOWN
@@ -91,12 +100,23 @@ def is_open(service: Service) -> bool:
     """Whether the unfinished run has taken all proofs that let nodes start at its goal, and they still hold."""
     if service.request.direction == REVERSE:
         return service.live
-    return _was_opened(service) and all(side in (HELD, goal_of(service)) for side in sides_now(service).values())
+    if not _was_opened(service):
+        return service.turns_around
+    return all(side in (HELD, goal_of(service)) for side in _sides_that_count(service).values())
+
+
+def _sides_that_count(service: Service) -> dict[str, str]:
+    listed = (*service.names, *service.absent)
+    return {**{name: side for name, side in sides_now(service).items() if name in listed}, **unlisted_sides(service)}
 
 
 def _was_opened(service: Service) -> bool:
-    is_noted = bool(service.sides_on_record) and service.record.document["sides"]["open"] == goal_of(service)
-    return service.invalidated and is_noted
+    return service.invalidated and opened_side(service) == goal_of(service)
+
+
+def opened_side(service: Service) -> str | None:
+    """Return the side for which the unfinished run has taken all proofs of a start."""
+    return service.noted_sides.get("open") if service.record.unfinished else None
 
 
 def _relies_on_record(service: Service) -> bool:
@@ -113,17 +133,29 @@ def _stays_on_timelock(service: Service) -> bool:
     return request.direction == NEW_LIST and not request.puts_back and is_migrated
 
 
-def _has_arrived(service: Service, node: Node) -> bool:
-    """Whether a run has seen ``node`` serve on TimeLock at its end. Any other may have a block of the store still."""
-    was_seen = has_ended(service) and node.name in (service.record.document.get("nodes") or ())
-    return _stays_on_timelock(service) and was_seen
-
-
 def why_absent(node: Node) -> Refusal | None:
     """Why no run can work on ``node``, if the cause lies with its host or its disk."""
-    if node.facts.get("unreachable") or (node.facts.get("failed") and node.facts.get("code") in (None, NOT_WRITABLE)):
-        return unread_host(node.name, node.facts)
-    return next((node.refusal(one) for one in node.facts.get("problems") or [] if one["code"] == NOT_WRITABLE), None)
+    if not node.is_absent:
+        return None
+    unwritable = [problem for problem in node.facts.get("problems") or [] if problem["code"] == NOT_WRITABLE]
+    return node.refusal(unwritable[0]) if unwritable else unread_host(node.name, node.facts)
+
+
+def unlisted_sides(service: Service) -> dict[str, str]:
+    """Return where each node may take timestamps that is on record, and not in the inventory.
+
+    A held one takes none. Nor does an embedded one that a run did not begin with: the store shows its sessions, and
+    refuses it once it is invalidated.
+    """
+    record, listed = service.record, {*service.names, *service.absent}
+    if listed.issuperset(service.sides_on_record):
+        return {}
+    is_begun = record.began == MIGRATE and service.live
+    return {
+        name: side
+        for name, side in sides_now(service).items()
+        if name not in listed and side != HELD and (side != EMBEDDED or (is_begun and name in record.document["nodes"]))
+    }
 
 
 def accounted_for(service: Service) -> list[str]:
@@ -149,15 +181,15 @@ def without_absent(service: Service, course_of: Callable[[Service], Course]) -> 
     )
     if not (absent and rest.nodes and service.state):
         return service, whole
-    down = [node.name for node in rest.nodes if not node.serves]
-    if _stays_on_timelock(service) and down and all(sides_now(service)[name] == goal_of(service) for name in absent):
+    down, goal = [node.name for node in rest.nodes if not node.serves], goal_of(service)
+    if _stays_on_timelock(service) and down and {sides_now(service)[name] for name in absent} <= {HELD, goal}:
         # No node that serves is stopped while another one is missing.
         course = course_of(rest)
         stop = tuple(name for name in course.stop if name in down)
         return rest, replace(course, stop=stop, turns=(down,), left_out=absent)
     goes_on = service.record.unfinished and not check_no_other_procedure(service)
     if goes_on and service.request.direction in (MIGRATE, REVERSE, RENAME):
-        course, sides = course_of(rest), sides_now(service)
+        course, sides = course_of(rest), _sides_that_count(service)
         goes_forward = course.todo in MOVES and not service.request.puts_back
         if goes_forward and _can_go_on(service, rest, {**absent, **course.left_out}):
             return rest, replace(course, left_out={**absent, **course.left_out})

@@ -50,8 +50,17 @@ def choose(way_out: str, service: Service, highest_issued: str | None = None) ->
     if service.state is None:
         return None
     service = asking(service, Choice())
+    if service.is_cornered and highest_issued is None and (onward := _to_turn_around(service)):
+        return onward
     goes_back = way_out == ABORT or service.record.is_being_put_back
     return (_to_abort if goes_back else _to_resume)(service, highest_issued)
+
+
+def _to_turn_around(service: Service) -> Choice | None:
+    """Return the procedure that joins an absent node where it may live; None if putting the others back does that."""
+    if service.record.began == RENAME:
+        return Choice(RENAME, rename_to=service.record.document.get("renamed_from"))
+    return None if _is_still_on_timelock(service) else Choice()
 
 
 def _to_resume(service: Service, highest_issued: str | None) -> Choice | None:
@@ -83,7 +92,7 @@ def _to_abort(service: Service, highest_issued: str | None) -> Choice | None:
         can_be_undone = rollback.highest_issued is None and _is_still_on_timelock(service)
         return rollback._replace(puts_back=can_be_undone)
     if record.began == RENAME:
-        if service.renamed and not record.document.get("renames_back"):
+        if service.may_be_renamed and not record.document.get("renames_back"):
             return Choice(RENAME, rename_to=record.document.get("renamed_from"))
         return Choice(RENAME, rename_to=service.renaming_to, puts_back=not record.document.get("renames_back"))
     if not _list_begun(service):
@@ -161,6 +170,8 @@ def note_on_choice(way_out: str, service: Service, choice: Choice | None) -> lis
     if choice is None:
         said = f"no run of it is unfinished, so there is nothing to {way_out}"
         return [f"{said}. It is on TimeLock: reverse.yml rolls it back" if way_out == ABORT and service.done else said]
+    if service.turns_around:
+        return ["it cannot go back while an absent node may live on its namespace, so the other nodes join that one"]
     if choice.direction == NEW_LIST and choice != Choice(NEW_LIST) and _list_begun(service):
         return ["nodes that have another list of servers keep it: server_list.yml brings the inventory's list to all"]
     if way_out == ABORT and choice.direction == service.record.began == REVERSE and not choice.puts_back:

@@ -64,6 +64,7 @@ def registered_options(settings: Settings, nodes: Sequence[Variables], others: I
     if plan.in_the_way.get("sessions"):
         known["logins_in_wave"] = _logins_in(known["kvs"].get("database"), others)
     stops = dict(zip(plan.nodes_to_stop, results["stopped"]))
+    stops.update({node: _as_confirmed(stop) for node, stop in stops.items() if node in plan.confirmed_down})
     return {
         **{option: coordinator.get(variable) for option, variable in OF_COORDINATOR.items()},
         **results["all"],
@@ -71,6 +72,11 @@ def registered_options(settings: Settings, nodes: Sequence[Variables], others: I
         "known": known,
         "serving": coordinator.get("timelock_serving") or coordinator.get("timelock_serving_first"),
     }
+
+
+def _as_confirmed(stop: Result) -> Result:
+    """Return the result of a ``stop`` with proofs that count, although no probe has seen the node run."""
+    return {**stop, "proofs": [{**one, "seen_before": True} for one in stop["proofs"]]} if "proofs" in stop else stop
 
 
 def _logins_in(database: str | None, nodes: Iterable[Variables]) -> list[str | None]:
@@ -93,9 +99,6 @@ def known_so_far(settings: Settings, nodes: Sequence[Variables]) -> Result:
     coordinator = nodes[0]
     planned, locked = _plan(settings, coordinator), coordinator.get("timelock_lock", {})
     lock = Lock.of(locked)
-    if "document" in locked and lock.document.get("sides") != (ServicePlan.of(planned).record or {}).get("sides"):
-        # The run whose lock was taken over has gone on since the plan.
-        planned = {**planned, "sides": {}, "accounted_for": []}
     plan = ServicePlan.of(planned)
     probes = [_look(node) for node in nodes]
     known: Result = {
@@ -154,7 +157,8 @@ def _first_nodes(settings: Settings, plan: ServicePlan) -> Sequence[str]:
 def _session_rules(settings: Settings, plan: ServicePlan, seen: Sequence[str]) -> Result:
     """What a probe of the store's sessions can prove, and how long to wait. ``seen`` are the nodes it showed before."""
     # Nodes that an earlier run has started have sessions again, which stay.
-    may_serve = [node for node in plan.absent if plan.is_open and plan.sides.get(node) != HELD]
+    unread = [*plan.absent, *plan.unlisted]
+    may_serve = [node for node in unread if plan.is_open and plan.sides.get(node) != HELD]
     all_are_down = len(plan.nodes_to_stop) + len(plan.absent) == len(plan.nodes) and not may_serve
     all_were_seen = set(plan.nodes_to_stop) <= set(seen)
     # On the store's hosts, a forgotten client at the address of another service counts as that service.

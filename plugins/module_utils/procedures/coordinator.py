@@ -17,6 +17,7 @@ from ..operations.handover_record import handover_record
 from ..operations.kvs_sessions_info import kvs_sessions_info
 from ..operations.timelock_info import timelock_info
 from ..operations.timestamp_info import timestamp_info
+from ..planning.course import RENAME
 from ..run.journal import EFFECTS
 from ..run.operation import Call, Caller, Result, went_wrong
 from ..stores.interface import STORE_AWAY
@@ -103,14 +104,34 @@ def prove_offline(caller: Caller, given: Given) -> list[Result]:
 
 def prove_alone(caller: Caller, given: Given) -> list[Result]:
     """The proof, if available, that no other client has a session at the store. Refuses if one has."""
+    found = read_sessions(caller, given, refuse=given.known.outage.all_are_down)
+    if found["sessions"] and _may_be_on_old_namespace(caller, given.known):
+        found = read_sessions(caller, given, refuse=True)
+    return [found["proof"]] if found["proof"] else []
+
+
+def read_sessions(caller: Caller, given: Given, refuse: bool) -> Result:
+    """Return the result of kvs_sessions_info, once the sessions of the stopped nodes have had time to end."""
     known = given.known
-    sessions = kvs_sessions_info(
+    return kvs_sessions_info(
         caller, kvs=known.kvs, ignore_sessions=known.ignore_sessions, host_looks=given.host_looks,
-        known_clients=known.other_clients, wait=known.session_wait, seen_before=known.outage.all_were_seen,
-        refuse=known.outage.all_are_down, accept_unproven=known.accept_unproven, view=known.plan.view or None,
-        **lock_arguments(known),
+        known_clients=known.other_clients, wait=known.session_wait,
+        seen_before=bool(known.prepared and known.prepared.all_were_seen), refuse=refuse,
+        accept_unproven=known.accept_unproven, view=known.plan.view or None, **lock_arguments(known),
     )  # fmt: skip
-    return [sessions["proof"]] if sessions["proof"] else []
+
+
+def _may_be_on_old_namespace(caller: Caller, known: Known) -> bool:
+    """Return whether a rename has stopped every node that it reaches, and nobody is seen to use the new namespace.
+
+    An absent node had leave to start there. Only the namespace's own movement shows that a session is not of the old
+    one. Even an idle client takes a timestamp within timelock_idle_seconds.
+    """
+    plan = known.plan
+    if known.direction != RENAME or len(plan.nodes_to_stop) + len(plan.absent) < len(plan.nodes):
+        return False
+    before = ask_timelock(caller, known)
+    return not ask_timelock(caller, known, moved_since=before, moved_seconds=known.idle_seconds)["moved"]
 
 
 def ask_timelock(caller: Caller, known: Known, namespace: str | None = None, **more: Any) -> Result:

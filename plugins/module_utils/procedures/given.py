@@ -57,6 +57,7 @@ class Known(NamedTuple):
     session_wait: float = 0.0
     store_timeout: float = 0.0
     steady_seconds: float = 0.0
+    idle_seconds: float = 0.0
     take_over: str | None = None
     accept_unproven: str | None = None
     ignore_sessions: Sequence[SessionName] = ()
@@ -80,7 +81,7 @@ class Known(NamedTuple):
     def of(cls, known: Result) -> Known:
         """From the result of known_so_far. An extra variable (-e) gives a number as text."""
         found = {key: known[key] for key in cls._fields if key in known}
-        numbers = ("max_proof_age", "window_limit", "store_timeout", "steady_seconds")
+        numbers = ("max_proof_age", "window_limit", "store_timeout", "steady_seconds", "idle_seconds")
         found.update({key: float(found[key]) for key in numbers if key in found})
         found["plan"] = ServicePlan.of(known["plan"])
         if "down_since" in known:

@@ -104,3 +104,8 @@ def take_last_timestamp(caller: Coordinator, known: Known, idle: Idle) -> Result
 def highest_issued(known: Known, last: Result | None) -> int:
     """The highest timestamp that TimeLock gave out: the ``last`` one, or else the number that its operator names."""
     return last["fresh_timestamp"] if last else int(str(known.plan.highest_issued))
+
+
+def highest_of_namespaces(caller: Coordinator, known: Known, left: int) -> int:
+    """Return the timestamp of the namespace that is ``left``, or a higher one of the other that a rename has used."""
+    return max(left, int(ask_timelock(caller, known)["fresh_timestamp"])) if known.plan.may_be_renamed else left

@@ -14,7 +14,6 @@ from ..operations.timestamp_trial import timestamp_trial
 from ..planning.checks.client_migration import AUTOMATED
 from ..planning.course import GO_BACK, MIGRATE, NEW_LIST, RENAME, REVERSE
 from ..planning.service_plan import ServicePlan
-from ..refusal import Refusal
 from ..stores.clients.sessions import HOSTS
 from ..stores.interface import INVALIDATE, LET_IN, OPEN, RESTORE, SHUT_OUT
 from ..stores.record import Document
@@ -22,20 +21,20 @@ from .checks.migration import require_planned, require_timelock_above
 from .checks.rollback import require_same_procedure
 from .coordinator import Coordinator, ask_timelock, update_record
 from .given import Given, Known, Part
-from .leave_namespace import idle_period
+from .leave_namespace import highest_of_namespaces, idle_period
 from .results import Intent, Lock, Staged
 from .rolling import prepare_list
-from .standing import proofs_of, sides_to_record, taking_part
+from .standing import proofs_of, sides_at_lock, sides_to_record, taking_part
 
 
 def lock(caller: Coordinator, given: Given) -> Lock:
     """Take the service's lock, unless the plan that was just made anew refuses anything."""
-    known = given.known
+    known, record = given.known, given.plan.record or {}
     require_planned(given.plan)
     _require_others_gone(caller, known)
     taken = update_record(
         caller, known, {}, "taken", take_over=known.take_over, obeyed_epoch=known.obeyed_epoch,
-        planned_epoch=(given.plan.record or {}).get("epoch", 0),
+        planned_epoch=record.get("epoch", 0), sides=sides_at_lock(given.plan), planned_sides=record.get("sides"),
     )  # fmt: skip
     return Lock.of(taken)
 
@@ -56,22 +55,14 @@ def _require_others_gone(caller: Coordinator, known: Known) -> None:
 def prepare(caller: Coordinator, given: Given) -> Intent:
     """Record the intent, try the store and TimeLock, and give the nodes their ``parts``."""
     known, intent = given.known, caller.begin(Intent())
-    require_same_procedure(given.lock.document if given.lock else {}, known.direction)
-    _require_sides_as_planned(given)
+    if not given.plan.turns_around:
+        require_same_procedure(given.lock.document if given.lock else {}, known.direction)
     if given.plan.todo == GO_BACK:
         _prepare_to_go_back(caller, given, intent)
     else:
         (prepare_list if known.direction == NEW_LIST else _prepare_outage)(caller, given, intent)
     intent.parts = {node: _part_of(node, known)._asdict() for node in known.nodes}
     return intent
-
-
-def _require_sides_as_planned(given: Given) -> None:
-    """A run whose lock was taken over may have gone on after the plan, and started a node that was held on record."""
-    planned = (given.plan.record or {}).get("sides")
-    if planned and given.plan.accounted_for and given.lock and given.lock.document.get("sides") != planned:
-        found = f"The run that held {given.known.service} has gone on with it since the plan."
-        raise Refusal("plan-stale", found, "See that no run works on it.")
 
 
 def _prepare_to_go_back(caller: Coordinator, given: Given, intent: Intent) -> None:
@@ -97,7 +88,7 @@ def _prepare_outage(caller: Coordinator, given: Given, intent: Intent) -> None:
         return
     if plan.highest_issued is None:
         answer = ask_timelock(caller, known, known.left_namespace)
-        require_timelock_above(plan, answer["fresh_timestamp"])
+        require_timelock_above(plan, highest_of_namespaces(caller, known, answer["fresh_timestamp"]))
         intent.idle = vars(idle_period(known, answer))
     if known.direction == RENAME:
         ask_timelock(caller, known)
@@ -139,6 +130,7 @@ def _intent(known: Known) -> Document:
         "service": known.service,
         "nodes": plan.nodes,
         "identity": plan.identity,
+        "bound_before": None if plan.bound is None else str(plan.bound),
         "sessions_seen": plan.sessions_seen,
         "sessions_recalled": plan.sessions_recalled,
         "pooler": plan.view.get("pooler"),

@@ -18,6 +18,7 @@ from .arguments import served_for
 from .checks.migration import proofs_of_nodes
 from .coordinator import Coordinator, release, seconds_down
 from .failure.decision import PUT_BACK, decide_by_store, starts_at_origin
+from .failure.steps import check_second_service
 from .given import Given
 from .results import Decision, Released
 from .rolling import require_all_back
@@ -29,6 +30,8 @@ def as_before(caller: Coordinator, given: Given) -> Decision:
     with caller.as_part_of("try_hold"):
         proofs_of_nodes(known.nodes, given.tried)
     store = timestamp_info(caller, kvs=known.kvs)
+    if second := check_second_service(caller, given, store):
+        raise second
     if decide_by_store(given.plan, given.lock, store, given.bound.store, starts=[]) != PUT_BACK:
         found = (
             f"The bound after the stop (TS) was {given.bound.ts}, and the store is {store['state']} now, with the"

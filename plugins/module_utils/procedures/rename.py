@@ -10,7 +10,7 @@ from ..operations.timestamp_info import timestamp_info
 from .checks.start_proofs import Evidence, rename_at, renamed
 from .coordinator import Coordinator, update_record
 from .given import Given
-from .leave_namespace import ask_old_namespace, highest_issued, take_last_timestamp
+from .leave_namespace import ask_old_namespace, highest_issued, highest_of_namespaces, take_last_timestamp
 from .migrate import let_start, read_back_both
 from .results import Bound, HandedOver
 from .standing import prove_gone, taking_part
@@ -21,7 +21,8 @@ def rename_read(caller: Coordinator, given: Given) -> Bound:
     known = given.known
     bound = caller.begin(Bound(store=timestamp_info(caller, kvs=known.kvs)))
     bound.left = take_last_timestamp(caller, known, given.idle)
-    bound.ts, bound.proofs = str(rename_at(given.plan, highest_issued(known, bound.left))), given.idle.proofs
+    highest = highest_of_namespaces(caller, known, highest_issued(known, bound.left))
+    bound.ts, bound.proofs = str(rename_at(given.plan, highest)), given.idle.proofs
     update_record(caller, known, {"numbers": {"fresh": bound.ts}})
     return bound
 

@@ -12,12 +12,12 @@ from collections.abc import Iterable, Sequence
 from ..node.files.disk import FREE_SPACE
 from ..node.online import FREE_THE_PORT
 from ..planning.course import RENAME
-from ..planning.nodes import HELD
-from ..planning.sides import NOT_WRITABLE
+from ..planning.nodes import HELD, NOT_WRITABLE
+from ..planning.service_plan import ServicePlan
 from ..planning.starts import EMBEDDED, UNKNOWN, Standing, Starts, decide_starts
 from ..refusal import Refusal
 from ..run.operation import Result, went_wrong
-from ..stores.record import Document
+from ..stores.record import Document, Sides
 from .checks.migration import proofs_of_nodes, require_succeeded, why_failed
 from .given import Given, Known
 
@@ -101,7 +101,7 @@ def first_failure(given: Given, results: Sequence[Result]) -> Refusal | None:
 
 def sides_so_far(given: Given) -> dict[str, str]:
     """Where each node may live, as far as the plan has read it and this run has proved it."""
-    goal, sides = given.known.goal, {node: given.plan.sides.get(node, UNKNOWN) for node in given.known.nodes}
+    goal, sides = given.known.goal, {**dict.fromkeys(given.known.nodes, UNKNOWN), **given.plan.sides}
     for node, stop in given.by_node(given.stopped).items():
         is_gone = any(proof["kind"] == "process" and proof.get("seen_before") for proof in stop.get("proofs") or [])
         if is_gone and node not in out_of_hand(given):
@@ -131,16 +131,27 @@ def standings(given: Given) -> dict[str, Standing]:
 
 
 def _symptom(start: Result) -> str | None:
-    """The advice tells the kinds of a failed start apart. Its numbers may be a node's own."""
+    """Return the cause of a failed start if other nodes may share it, without numbers, which may be a node's own."""
     if start.get("code") != _DOES_NOT_SERVE or start.get("do") in (FREE_SPACE, FREE_THE_PORT):
         return None
-    return re.sub(r"\d+", "", start["do"])
+    return re.sub(r"\d+", "", start.get("cause", ""))
 
 
 def starts_at_goal(given: Given) -> Starts:
     """Which nodes may get their new file, and be started with it, now."""
     known = given.known
     return decide_starts(known.goal, standings(given), known.has_first_node, known.plan.quorum)
+
+
+def sides_at_lock(plan: ServicePlan) -> Sides:
+    """Return where each node may live by the ``plan``. The record gets that together with the lock."""
+    return {
+        "nodes": dict(plan.sides),
+        "open": plan.opened_side,
+        "timeline": plan.identity.get("timeline"),
+        "confirmed_down": list(plan.confirmed_down),
+        "renamed": plan.may_be_renamed,
+    }
 
 
 def sides_to_record(given: Given, nodes: Iterable[str] = (), side: str = HELD, is_open: bool = False) -> Document:
@@ -153,8 +164,9 @@ def sides_to_record(given: Given, nodes: Iterable[str] = (), side: str = HELD, i
     sides.update({node: known.goal for node in _with_file_for_goal(known) if sides[node] == HELD})
     sides.update(dict.fromkeys(nodes, side))
     opened = known.goal if is_open or known.plan.is_open or given.read_back.nodes else None
-    timeline = known.plan.identity.get("timeline")
-    return {"sides": {"nodes": sides, "open": opened, "epoch": known.epoch, "timeline": timeline}}
+    renamed = known.plan.may_be_renamed or (known.direction == RENAME and opened is not None)
+    changes: Sides = {"nodes": sides, "open": opened, "epoch": known.epoch, "renamed": renamed}
+    return {"sides": {**sides_at_lock(known.plan), **changes}}
 
 
 def _with_file_for_goal(known: Known) -> Sequence[str]:

@@ -12,6 +12,7 @@ from ..bound import StoreState
 from ..identity import Identity
 from ..proofs import Guard
 from ..refusal import Refusal
+from .lock import Claim
 from .punch import ROWS_OF_A_TIME, ROWS_OF_MINUTES, Punch, millis_of, newest_of
 from .record import Document, Holder, Record
 from .session_names import Session, SessionView
@@ -258,12 +259,13 @@ class Store:
         raise NotImplementedError
 
     def take_lock(
-        self, holder: Holder, service: str, take_over: str | None, above: int = 0, planned: int | None = None
-    ) -> Record:
+        self, holder: Holder, service: str, take_over: str | None, above: int = 0, planned: int | None = None,
+        claim: Claim | None = None,
+    ) -> Record:  # fmt: skip
         """Take the lock for ``holder``, with the next epoch, above ``above``; a no-op if it has the lock.
 
         Raises OperatorLocked while another run has it, unless ``take_over`` names that run, and Refusal ``plan-stale``
-        unless the record is still at the epoch ``planned``, where that is given.
+        unless the record is still at the epoch ``planned``, where that is given. The ``claim`` is part of the write.
         """
         raise NotImplementedError
 

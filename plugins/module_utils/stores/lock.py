@@ -6,11 +6,11 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, NamedTuple
 
 from ..proofs import Guard
 from ..refusal import Refusal
-from .record import Document, Holder, Record, Tenure
+from .record import Document, Holder, Record, Sides, Tenure
 
 
 class OperatorLocked(Refusal):
@@ -63,6 +63,27 @@ def next_epoch(record: Record | None, above: int) -> int:
     ``above`` is the highest epoch that anybody has obeyed. A record restored from an older copy of its store is lower.
     """
     return max(record.epoch if record else 0, above) + 1
+
+
+class Claim(NamedTuple):
+    """What a run writes with the lock: its ``sides``, on condition that the record still has the ``planned`` ones."""
+
+    sides: Sides
+    planned: Sides | None
+
+
+def taken(record: Record | None, holder: Holder, above: int, claim: Claim | None) -> Record:
+    """Return ``record`` with the lock given to ``holder``, and with the sides of the ``claim`` under the new epoch.
+
+    Raises Refusal ``plan-stale`` if the previous holder has changed the sides since they were planned.
+    """
+    epoch, document = next_epoch(record, above), record.document if record else Document()
+    if claim is None:
+        return Record(epoch, holder, document)
+    if document.get("sides") != claim.planned:
+        found = "The run that held the service has gone on with it since the plan."
+        raise Refusal("plan-stale", found, "See that no run works on it.")
+    return Record(epoch, holder, {**document, "sides": {**claim.sides, "epoch": epoch}})
 
 
 def require_guard(record: Record | None, guard: Guard | None) -> None:

@@ -87,8 +87,11 @@ class Grants(TypedDict):
     """Its permissions, by resource. Since 0.1.0."""
 
 
-class Sides(TypedDict):
-    """Where each node may live. It is written before a node gets leave to start, and stands in for a lost node."""
+class Sides(TypedDict, total=False):
+    """Where each node may live, also one that is lost or has left the inventory.
+
+    It is written with the lock, and again before a node gets leave to start.
+    """
 
     nodes: dict[str, str]
     """By node: ``held``, ``embedded``, ``timelock:NAMESPACE`` or ``unknown``. Since 0.5.0."""
@@ -98,6 +101,10 @@ class Sides(TypedDict):
     """The epoch of the run that wrote this. An earlier release takes the lock without renewing it. Since 0.5.0."""
     timeline: int | None
     """PostgreSQL's timeline then. A failover may have lost a later write. Since 0.5.0."""
+    confirmed_down: list[str]
+    """The nodes that the operator has confirmed to be down until the unfinished run ends. Since 0.6.0."""
+    renamed: bool
+    """Whether any node may have used the new namespace of the unfinished rename. Since 0.6.0."""
 
 
 class Rehearsed(TypedDict):
@@ -166,6 +173,8 @@ class Document(TypedDict, total=False):
     """Whether that number was not named but derived, since no node has served on TimeLock. Since 0.1.0."""
     new_list: list[str] | None
     """The list of servers that not every node has yet. Such a run is not ``unfinished``. Since 0.3.0."""
+    bound_before: str | None
+    """The live bound when the run began. Since 0.6.0."""
     aborted: bool
     """Whether abort.yml has begun to put the unfinished run back. Since 0.5.0."""
 

@@ -26,7 +26,7 @@ NAME = "atlasdb.timelock"
 _PLAYBOOK = re.compile(r"(\w+)\.yml\b(.*)", re.DOTALL)
 _OF_ONE_PLAYBOOK = (
     "timelock_rename_to", "timelock_lost", "timelock_highest_issued", "timelock_rehearse_rolling", "timelock_repair",
-    "timelock_release_lock", "timelock_status_file", "timelock_fresh",
+    "timelock_release_lock", "timelock_status_file", "timelock_fresh", "timelock_confirmed_down",
 )  # fmt: skip
 """The extra variables that belong to one playbook. A printed command has those that it needs."""
 _PLAN_FILE = "timelock_plan_file"

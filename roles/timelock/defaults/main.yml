@@ -44,6 +44,7 @@ timelock_ignore_sessions: []
 timelock_kvs_known_clients: []
 timelock_kvs_poolers: []
 timelock_accept_unproven: ""
+timelock_confirmed_down: []
 timelock_accept_identity: ""
 timelock_adopt_namespace: false
 timelock_take_over_run: ""

@@ -295,6 +295,15 @@ argument_specs:
         description:
           - The reason for continuing without a proof that is unavailable, in your own words. The report prints it.
           - It does not override a proof that has failed. A mere yes or no is refused (C(reason-missing)).
+      timelock_confirmed_down:
+        type: list
+        elements: str
+        default: []
+        description:
+          - The nodes, by their names in the inventory or the record, that you have seen to be down and that no run can
+            prove so. Each must stay down until the run is finished, and never start with an outdated file for TimeLock.
+          - Such a node leaves the record if it cannot be read, and the report says so. Every other proof is taken.
+          - Give it with C(-e) for one run. In the inventory it would still count after the node has come back.
       timelock_accept_identity:
         type: str
         default: ""

@@ -18,7 +18,7 @@ import time
 from ...look import Marker, Sight
 from ...refusal import Refusal
 from . import disk
-from .epoch import MIGRATE, REHEARSE, RENAME, REPAIR, REVERSE, SERVER_LIST, Run
+from .epoch import MIGRATE, REHEARSE, REPAIR, SERVER_LIST, Run
 from .names import HOLD_FIRST_LINE, Beside, is_hold
 from .plain_file import require_plain
 
@@ -41,16 +41,25 @@ _NOTHING_LOST = (
     " looked at"
 )
 """An unfinished run may have put a node on TimeLock, and the store may have lost its invalidation since."""
+_IS_EMBEDDED = "\n# and the file that is kept is not for TimeLock"
 _AS_IT_WAS = {
-    MIGRATE: f"{_STILL_ACTIVE}, and not that a node may migrate itself,{_NOTHING_LOST}",
-    REPAIR: f"{_STILL_ACTIVE},{_NOTHING_LOST}",
-    REHEARSE: f"{_STILL_ACTIVE},{_NOTHING_LOST}",
-    REVERSE: "status.yml says that the store of the service is still invalidated, and the file that is kept is for"
-    "\n# TimeLock: one for embedded timestamps must not start then",
-    RENAME: "no node of the service has its new namespace yet",
-    SERVER_LIST: "status.yml says that the store of the service is still invalidated",
+    MIGRATE: f"{_STILL_ACTIVE}, and not that a node may migrate itself,{_NOTHING_LOST},{_IS_EMBEDDED}",
+    REPAIR: f"{_STILL_ACTIVE},{_NOTHING_LOST},{_IS_EMBEDDED}",
+    REHEARSE: f"{_STILL_ACTIVE},{_NOTHING_LOST},{_IS_EMBEDDED}",
+    SERVER_LIST: "status.yml says that the store of the service is still invalidated, and that no run is unfinished,"
+    "\n# and the file that is kept has the namespace of the other nodes",
 }
-"""For each playbook, the condition under which a held node may get its old file back."""
+"""The condition under which a held node may get its old file back, by playbook.
+
+A rollback and a rename have none. They go on without a node that is held on record, and TimeLock would still serve it.
+"""
+
+
+def _by_hand(beside: Beside, playbook: str, kept: str) -> str:
+    if playbook not in _AS_IT_WAS:
+        return "Never release it by hand: a run may go on without this node, and then relies on this file."
+    command = f"mv {shlex.quote(kept)} {shlex.quote(beside.path)} && rm {shlex.quote(beside.marker)}"
+    return f"By hand, and only if {_AS_IT_WAS[playbook]}:\n#   {command}"
 
 
 def render(beside: Beside, run: Run, since: str, sha256: str) -> bytes:
@@ -62,8 +71,7 @@ def render(beside: Beside, run: Run, since: str, sha256: str) -> bytes:
 # held since: {since}
 # by: {json.dumps(run.operator)}, run {json.dumps(run.run_id)}, epoch {run.epoch}
 # To release it: the playbook atlasdb.timelock.resume finishes what was begun, and atlasdb.timelock.abort undoes it.
-# By hand, and only if {_AS_IT_WAS[run.playbook]}:
-#   mv {shlex.quote(kept)} {shlex.quote(beside.path)} && rm {shlex.quote(beside.marker)}
+# {_by_hand(beside, run.playbook, kept)}
 atlasdb-timelock-held: {_quoted(kept)}
 """.encode()
 

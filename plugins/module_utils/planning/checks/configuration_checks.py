@@ -82,9 +82,10 @@ def check_leaders_are_nodes(service: Service, course: Course) -> Findings:
     counts = [(_leaders(node, course), node.config["quorum"]) for node in service.read]
     named = max((count or 0 for count, _quorum in counts), default=0)
     quorums = [quorum for count, quorum in counts if count == 0]
-    if named > service.replicas:
+    accounted_for = service.replicas + len(service.gone)
+    if named > accounted_for:
         found = f"The leader block of {service.name} names {named} nodes, and the inventory {service.replicas}."
-    elif max(quorums, default=0) > service.replicas:
+    elif max(quorums, default=0) > accounted_for:
         found = f"The leader block of {service.name} needs {max(quorums)} nodes."
         found += f" The inventory has {service.replicas}."
     else:

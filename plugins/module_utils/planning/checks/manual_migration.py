@@ -76,6 +76,7 @@ def check_manual_migration(service: Service, _course: Course) -> Findings:
 
 def refuse_unseen_nodes(service: Service, names: list[str]) -> Findings:
     """A refusal for the stopped nodes ``names``: no probe has seen them run, so none can prove them gone."""
+    names = [name for name in names if name not in service.confirmed_down]
     if not names:
         return []
     found = f"{', '.join(names)} do not run, so the run cannot test that its checks would notice them."

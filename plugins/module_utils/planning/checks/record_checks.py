@@ -6,8 +6,6 @@
 
 from __future__ import annotations
 
-import re
-
 from ...identity import later_identity
 from ...node.files.epoch import SERVER_LIST
 from ...refusal import Refusal
@@ -38,6 +36,8 @@ def refuse_other_procedure(began: str | None, direction: str, name: str) -> Refu
 def check_no_other_procedure(service: Service) -> Refusal | None:
     """A refusal if a run of another playbook, or a rename to another namespace, is unfinished."""
     record, request = service.record, service.request
+    if service.turns_around:
+        return None
     if request.direction == RENAME and record.began == RENAME:
         if service.renaming_to == request.rename_to or service.is_to_be_renamed_back:
             return None
@@ -142,47 +142,3 @@ def check_record_knows_runs(service: Service) -> Refusal | None:
         "older copy."
     )
     return Refusal("kvs-identity", found)
-
-
-def check_same_nodes(service: Service, _course: Course) -> Findings:
-    """A refusal where an unfinished run knows other nodes than the inventory.
-
-    Nodes may be missing once the run has invalidated the store: all were down by then, and a returning node cannot
-    serve with its old configuration. So may nodes that are held and gone on record. Any other missing node may be
-    running, unless the operator names it as gone.
-    """
-    if service.state is None or not service.record.unfinished:
-        return []
-    before, now = service.record.document["nodes"], [*service.names, *service.absent]
-    if sorted(before) == sorted(now):
-        return []
-    gone = [name for name in before if name not in now]
-    only_gone = len(gone) + len(now) == len(before)
-    at_ts = service.invalidated and service.record.is_ts(service.store["backup"])
-    if at_ts and service.request.direction == MIGRATE and only_gone:
-        return [
-            f"{', '.join(gone)}: on record, and not in the group any more. It was down when the store was "
-            "invalidated; should it come back, put it into the group again and run migrate.yml before it starts"
-        ]
-    if only_gone and all(service.sides_on_record.get(name) == HELD for name in gone):
-        return [
-            f"{', '.join(gone)}: on record, and not in the group any more. It is held; should it come back, it must not"
-            " start before its configuration is that of the others"
-        ]
-    reason = service.request.accept_unproven or ""
-    if only_gone and _names_each(reason, gone):
-        found = (
-            f"{', '.join(gone)}: on record, and not in the group any more. Should it come back, it must not start "
-            "before its configuration is that of the others"
-        )
-        return [note_accepted(reason, Refusal("inventory-changed", found))]
-    found = (
-        f"The unfinished run began with {', '.join(before)}. The service's group in the inventory now has"
-        f" {', '.join(now)}."
-    )
-    return [Refusal("inventory-changed", found)]
-
-
-def _names_each(reason: str, names: list[str]) -> bool:
-    """Whether the operator's ``reason`` names every node. A reason given for something else does not cover them."""
-    return all(re.search(rf"(?<![\w.-]){re.escape(name)}(?![\w-]|\.\w)", reason) for name in names)

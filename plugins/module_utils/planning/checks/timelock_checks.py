@@ -16,7 +16,7 @@ from ...run.journal import CHANGED, EFFECTS
 from ...server.configuration import SMALLEST_CLUSTER
 from ...stores.record import Effect, Holder
 from ...timelock.servers import in_common
-from ..course import Course
+from ..course import RENAME, Course
 from ..facts import OF_TIMELOCK, Service
 from ..nodes import HELD, TIMELOCK, FleetNode, Node
 from ..on_record import OnRecord
@@ -52,7 +52,8 @@ def _own(nodes: list[Node], adopted: bool, store: StoreLook, record: OnRecord, s
     if record.document.get("namespace"):
         here = said or in_common(record.document.get("servers") or [], servers)
         later = {node.namespace for node in read if is_of_later_run(node, record)}
-        return used & record.namespaces | later if here else set()
+        own = record.namespaces if record.began == RENAME else used & record.namespaces
+        return own | later if here else set()
     return used if said or store.get("state") == INVALIDATED else set()
 
 
@@ -163,6 +164,9 @@ def check_timelock_above_store(service: Service) -> Refusal | None:
     fresh = service.timelock.asked(service.namespace)
     if not isinstance(fresh, int):
         return fresh
+    if service.may_be_renamed:
+        # Either namespace may have issued the highest timestamp, and the rename ends above both.
+        fresh = max(fresh, *(service.timelock.fresh_timestamp(name) or 0 for name in service.record.namespaces))
     unused = bool(needed_repair(service)) and not any(node.runs_on_timelock for node in service.nodes)
     store, record = service.store.copy(), service.record.document
     if service.renaming_to is not None and service.namespace == service.renaming_to:

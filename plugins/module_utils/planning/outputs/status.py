@@ -14,7 +14,7 @@ from ...stores.record import FlatRecord
 from ..checks.node_checks import DOWN
 from ..course import NEW, RENAME, REVERSE
 from ..grouping import group_by_text
-from ..next_command import NUMBER, Next
+from ..next_command import CONFIRMED_DOWN, NUMBER, Next
 from ..node_state import DOWN as IS_DOWN, IN_PART, NOT_SERVING, availability, states_of
 from ..nodes import EMBEDDED_MODES
 from ..service_plan import FleetPlan, ServicePlan, service_plans
@@ -31,7 +31,7 @@ from .conditions import (
 from .table import aligned, note_lines
 
 MUST_NOT_BE = (
-    "timestamps-went-back",
+    "timestamps-went-back", "second-timestamp-service",
     "store-reactivated", "config-mixed-active", "timelock-behind-backup", "bound-below-record", "bound-contradicted",
     "config-rewritten", "config-drifted", "config-other-timelock", "node-on-old-service", "invalidated-after-rollback",
 )  # fmt: skip
@@ -161,6 +161,12 @@ class Instruction(NamedTuple):
     do: str
 
 
+_TO_CONFIRM = (
+    "Or see that the nodes in timelock_confirmed_down are stopped, stay so until the run is finished, and never start"
+    " with an outdated file for TimeLock. Nothing can check that, and one that runs corrupts the data. Then"
+)
+
+
 def _is_kubectl(command: str | None) -> bool:
     return (command or "").startswith("kubectl ")
 
@@ -180,6 +186,8 @@ def instructions(status: Mapping[str, Any], after_failure: bool) -> list[Instruc
 
 
 def _purpose_of(fallback: str) -> str:
+    if CONFIRMED_DOWN in fallback and not fallback.endswith(f"={NUMBER}"):
+        return _TO_CONFIRM
     if fallback.endswith(f"={NUMBER}"):
         return (
             f"If TimeLock is lost for good, find a {NUMBER} above every timestamp that it has issued (see 'TimeLock is"

@@ -12,6 +12,7 @@ from ...bound import ACTIVE
 from ...printable import limit_to, printable
 from ...refusal import Refusal
 from ..checks.closed_store import CLOSED
+from ..confirmation import describe_confirmed
 from ..course import (
     GO_BACK,
     LEFT_ALONE,
@@ -165,10 +166,12 @@ def verdict(
 
 def _without_unasked_migration(service: ServicePlan, now: ServicePlan, playbook: str) -> ServicePlan:
     """The planner's next step for an embedded service is to migrate the fleet. Only that ``playbook`` asks for it."""
-    if playbook.startswith(MIGRATE_ALL) or not now.next or now.next["do"] != MIGRATE_ALL:
+    if playbook.startswith(MIGRATE_ALL) or now.resuming or not (now.next.get("do") or "").startswith(MIGRATE_ALL):
         return now
     do = f"{MIGRATE_ALL} {limit_to([now.limit])}" if service.todo == MIGRATE else STATUS
-    return now._replace(next={**now.next, "do": do})
+    otherwise = now.next["otherwise"]
+    is_unasked = do == STATUS and (otherwise or "").startswith(MIGRATE_ALL)
+    return now._replace(next={**now.next, "do": do, "otherwise": None if is_unasked else otherwise})
 
 
 def _done(service: ServicePlan) -> tuple:
@@ -349,6 +352,8 @@ def _accepted(service: ServicePlan, voice: dict) -> str | None:
     restored = voice.get("timelock_restored") or {}
     given = [(voice.get(name) or {}).get("accepted_unproven") for name in _MAY_ACCEPT]
     reasons = list(dict.fromkeys(given))
+    if service.confirmed_down and (voice.get("timelock_lock") or {}).get("epoch"):
+        reasons.append(describe_confirmed(service.confirmed_down, service.nodes))
     named = service.highest_issued is not None and not service.highest_proved
     if named and restored and not restored.get("failed"):
         reasons.append(f"timelock_lost: TimeLock never gave out more than {service.highest_issued}")

@@ -16,9 +16,11 @@ from ..checks import (
     node_checks,
     reach_checks,
     record_checks,
+    second_service,
     store_checks,
     timelock_checks,
     timestamp_source_checks,
+    unlisted_nodes,
     version_checks,
     wall_clock_checks,
 )
@@ -28,6 +30,7 @@ from ..nodes import EMBEDDED_MODES, TIMELOCK
 from ..sessions import visibility as session_visibility
 
 CHECKS = (
+    second_service.check_no_second_service,
     node_checks.note_undone_holds,
     node_checks.check_down_nodes_were_seen,
     configuration_checks.check_nodes_agree,
@@ -45,7 +48,7 @@ CHECKS = (
     wall_clock_checks.check_timestamps_rose,
     wall_clock_checks.note_history,
     record_checks.check_same_store,
-    record_checks.check_same_nodes,
+    unlisted_nodes.check_unlisted_nodes,
     record_checks.check_not_locked,
     manual_migration.check_manual_migration,
     timestamp_source_checks.check_nodes_restarted,

@@ -15,6 +15,7 @@ from ..checks import (
     record_checks,
     store_checks,
     timelock_checks,
+    unlisted_nodes,
     wall_clock_checks,
 )
 from ..course import NOTHING, RENAME, Course
@@ -158,7 +159,7 @@ CHECKS = (
     store_checks.check_bound_is_highest,
     wall_clock_checks.check_uses_this_store,
     record_checks.check_same_store,
-    record_checks.check_same_nodes,
+    unlisted_nodes.check_unlisted_nodes,
     record_checks.check_not_locked,
     manual_migration.check_manual_migration,
     timestamp_source,

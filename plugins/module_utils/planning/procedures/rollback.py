@@ -20,6 +20,7 @@ from ..checks import (
     store_checks,
     timelock_checks,
     timestamp_source_checks,
+    unlisted_nodes,
     wall_clock_checks,
 )
 from ..checks.numbers import issued
@@ -267,7 +268,7 @@ CHECKS = (
     wall_clock_checks.check_uses_this_store,
     wall_clock_checks.note_timelock_clocks,
     record_checks.check_same_store,
-    record_checks.check_same_nodes,
+    unlisted_nodes.check_unlisted_nodes,
     record_checks.check_not_locked,
     manual_migration.check_manual_migration,
     timestamp_source,

@@ -349,12 +349,12 @@ def probes_that_see_nodes(service: Service) -> dict[str, Seen]:
 def sessions_seen(service: Service) -> list[str]:
     """The nodes that have a session at the store, or had one before a run stopped them.
 
-    What a finished run saw counts only for a node that is down now.
+    What a finished run saw counts only for a node that is down now. The operator's confirmation stands in for it.
     """
     recalled = [node.name for node in service.nodes if service.record.unfinished or node.is_down]
     earlier = [name for name in service.record.document.get("sessions_seen", []) if name in recalled]
     now = [name for name, proof in probes_that_see_nodes(service).items() if proof["sessions"]]
-    return [name for name in service.names if name in now or name in earlier]
+    return [name for name in service.names if name in (*now, *earlier, *service.confirmed_down)]
 
 
 def are_recalled(service: Service) -> bool:

@@ -28,7 +28,7 @@ from ..standing import out_of_hand, sides_so_far, was_told
 UNTOUCHED, PUT_BACK = "untouched", "back"
 IS_INVALIDATED, MAY_MIGRATE_ITSELF, HALF_RENAMED, HALF_ROLLED_BACK = "forward", "itself", "half_renamed", "as_left"
 NEEDS_REPAIR, IS_OLDER, IS_ACTIVE_AGAIN, IS_SHUT_OUT, UNKNOWN = "repair", "older", "reactivated", "shut_out", "unknown"
-MAY_BE_ELSEWHERE, IS_NOT_ON_RECORD = "elsewhere", "not_on_record"
+MAY_BE_ELSEWHERE, IS_NOT_ON_RECORD, HAS_SECOND_SERVICE = "elsewhere", "not_on_record", "second_service"
 """The values of ``way`` in the results of handover_step and handover_check."""
 
 FIRST_STARTS = ("restart_first", "own_migration")
@@ -110,7 +110,7 @@ def decide_by_step(plan: ServicePlan | None, lock: Lock | None, step: str, direc
     if not lock:
         return UNTOUCHED
     if plan and step in _BEFORE_ANY_NODE:
-        untouched = not (plan.live or (plan.resuming and plan.embedded) or plan.renamed)
+        untouched = not (plan.live or (plan.resuming and plan.embedded) or plan.renamed or plan.may_be_renamed)
         # Until every node obeys this run, all that is known of them is what the plan has seen.
         overtaken = step == "prepare" and _may_be_overtaken(plan, lock.document)
         # A migration that has never had a serving node leaves nothing to put back.
@@ -128,8 +128,11 @@ def _may_be_overtaken(plan: ServicePlan, document: Document) -> bool:
     Another run may have held the service before this run took the lock and read the ``document``. An unfinished run
     that held nodes may also have sent a command that arrived late.
     """
-    seen = {key: value for key, value in (plan.record or {}).items() if key not in ("epoch", "holder")}
-    return seen != document or bool(document.get("unfinished") and "held" in plan.modes.values())
+    seen, locked = (
+        {key: value for key, value in record.items() if key not in ("epoch", "holder", "sides")}
+        for record in (plan.record or {}, document)
+    )
+    return seen != locked or bool(document.get("unfinished") and "held" in plan.modes.values())
 
 
 def starts_at_origin(given: Given) -> Starts:
@@ -150,6 +153,7 @@ def _allow_the_origin(given: Given, lost: Sequence[str]) -> bool:
     """Whether other nodes may start where the service was, although the ``lost`` ones cannot be proved gone anew."""
     sides = sides_so_far(given)
     nodes = {node: Standing(sides[node] if node in lost else HELD) for node in given.known.nodes}
+    nodes.update({node: Standing(sides[node]) for node in given.plan.unlisted})
     return bool(decide_starts(given.known.origin, nodes).now)
 
 

@@ -27,6 +27,7 @@ _WHY_HELD = {
     decision.HALF_RENAMED: "nodes may have the new namespace",
     decision.MAY_BE_ELSEWHERE: "a node that cannot be reached may take timestamps from another source",
     decision.IS_NOT_ON_RECORD: "the record says that they are held, and could not be written",
+    decision.HAS_SECOND_SERVICE: "another timestamp service uses the store, and the two would corrupt its data",
     decision.UNKNOWN: "nobody knows what the store holds",
 }
 

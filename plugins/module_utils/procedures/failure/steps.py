@@ -6,15 +6,22 @@
 
 from __future__ import annotations
 
+from typing import cast
+
 from ...bound import ACTIVE
 from ...operations.timestamp_info import timestamp_info
 from ...operations.timestamp_restore import timestamp_restore
+from ...planning.checks.second_service import has_moved_since_stop, refuse_second_service
 from ...planning.course import MIGRATE, NEW_LIST
+from ...planning.node_state import DOWN, states_of
+from ...planning.nodes import HELD
 from ...planning.starts import UNKNOWN
+from ...planning.store_look import StoreLook
+from ...refusal import Refusal
 from ...run.operation import Failed, Result, went_wrong
 from ...stores.record import Document
 from ..checks.migration import why_failed
-from ..coordinator import Coordinator, ask_timelock, lock_arguments, release, update_record
+from ..coordinator import Coordinator, ask_timelock, lock_arguments, read_sessions, release, update_record
 from ..given import Given
 from ..migrate import invalidate, record_end
 from ..results import Decision, Forwarded, Invalidated, Left, Released
@@ -23,6 +30,7 @@ from . import messages
 from .decision import (
     FIRST_STARTS,
     HALF_RENAMED,
+    HAS_SECOND_SERVICE,
     IS_INVALIDATED,
     IS_NOT_ON_RECORD,
     IS_SHUT_OUT,
@@ -39,11 +47,28 @@ def put_back(caller: Coordinator, given: Given) -> Decision:
     if given.known.direction == MIGRATE and given.lock:
         try:
             store = timestamp_info(caller, kvs=given.known.kvs)
+            if check_second_service(caller, given, store):
+                return Decision(way=HAS_SECOND_SERVICE)
             if given.failure.step == "invalidate" and given.failure.fate_unknown and store["state"] == ACTIVE:
                 raised = _raise_bound(caller, given)
         except Failed as failed:
             store = failed.result
     return decide(given, store, raised)
+
+
+def check_second_service(caller: Coordinator, given: Given, store: Result) -> Refusal | None:
+    """Return a refusal if a client that is still connected has taken a block of the ``store`` with no node running."""
+    stops = given.by_node(given.stopped)
+    may_run = [node for node in given.known.nodes if not stops[node].get("proofs") and _was_running(given, node)]
+    if may_run or any(map(was_told, given.put_back)) or not has_moved_since_stop(cast(StoreLook, store)):
+        return None
+    sessions = read_sessions(caller, given, refuse=False)["sessions"]
+    return refuse_second_service(store["bound"], sessions) if sessions else None
+
+
+def _was_running(given: Given, node: str) -> bool:
+    """Return whether the plan has left it open that ``node`` runs."""
+    return given.plan.sides.get(node) != HELD and states_of(given.plan)[node].state != DOWN
 
 
 def _raise_bound(caller: Coordinator, given: Given) -> Result:

@@ -68,14 +68,17 @@ class CassandraRecord:
         """See Store.record."""
         return self._find() if self._exists() else None
 
-    def take_lock(self, holder: Holder, service: str, take_over: str | None, above: int, planned: int | None) -> Record:
+    def take_lock(
+        self, holder: Holder, service: str, take_over: str | None, above: int, planned: int | None,
+        claim: lock.Claim | None,
+    ) -> Record:  # fmt: skip
         """See Store.take_lock."""
         self._prepare()
 
         def attempt(before: Record | None) -> Record | None:
             if not lock.must_take(before, service, holder["run_id"], take_over, planned):
                 return before
-            after = Record(lock.next_epoch(before, above), holder, before.document if before else {})
+            after = lock.taken(before, holder, above, claim)
             return after if self._replace(before, after) else None
 
         return self._settled(attempt)

@@ -232,9 +232,10 @@ class CassandraStore(Store):
         return self._record.read()
 
     def take_lock(
-        self, holder: Holder, service: str, take_over: str | None, above: int = 0, planned: int | None = None
-    ) -> Record:
-        return self._record.take_lock(holder, service, take_over, above, planned)
+        self, holder: Holder, service: str, take_over: str | None, above: int = 0, planned: int | None = None,
+        claim: lock.Claim | None = None,
+    ) -> Record:  # fmt: skip
+        return self._record.take_lock(holder, service, take_over, above, planned, claim)
 
     def note(self, guard: Guard, changes: Document, release: bool) -> Record:
         return self._record.note(guard, changes, release)

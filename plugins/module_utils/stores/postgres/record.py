@@ -108,8 +108,9 @@ def of_nodes(cursor, nodes: list) -> list:
 
 
 def take_lock(
-    cursor, key: str, holder: Holder, service: str, take_over: str | None, above: int, planned: int | None
-) -> Record:
+    cursor, key: str, holder: Holder, service: str, take_over: str | None, above: int, planned: int | None,
+    claim: lock.Claim | None,
+) -> Record:  # fmt: skip
     """See Store.take_lock."""
     if not oid(cursor):
         _require_rights(cursor)
@@ -127,9 +128,10 @@ def take_lock(
     record = read(cursor, key, keep=True)
     if not lock.must_take(record, service, holder["run_id"], take_over, planned):
         return record
+    after = lock.taken(record, holder, above, claim)
     cursor.execute(
-        f"UPDATE {_TABLE} SET epoch = %s, holder = %s WHERE bound = %s",
-        (lock.next_epoch(record, above), json.dumps(holder), key),
+        f"UPDATE {_TABLE} SET epoch = %s, holder = %s, document = %s WHERE bound = %s",
+        (after.epoch, json.dumps(holder), json.dumps(after.document), key),
     )
     return read(cursor, key)
 

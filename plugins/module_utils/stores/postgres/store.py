@@ -273,15 +273,16 @@ class PostgresStore(Store):
         return self._connection.read(lambda cursor: postgres_record.read(cursor, self._found_key(cursor)))
 
     def take_lock(
-        self, holder: Holder, service: str, take_over: str | None, above: int = 0, planned: int | None = None
-    ) -> Record:
+        self, holder: Holder, service: str, take_over: str | None, above: int = 0, planned: int | None = None,
+        claim: lock.Claim | None = None,
+    ) -> Record:  # fmt: skip
         def work(cursor) -> Record:
             place = self._place(cursor)
             for finding in [] if postgres_record.oid(cursor) else postgres_publications.findings(cursor, place.oid):
                 if finding.code and finding.concerns == ANY_RUN:
                     raise Refusal(finding.code, finding.found, finding.do)
             key = self._record_key(place)
-            record = postgres_record.take_lock(cursor, key, holder, service, take_over, above, planned)
+            record = postgres_record.take_lock(cursor, key, holder, service, take_over, above, planned, claim)
             # A node that is put back begins with a new block of timestamps.
             postgres_publications.allow_updates(cursor, place.oid)
             return record

@@ -1,0 +1,65 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Detects a second embedded timestamp service: a client that takes a block of the store while no node runs."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ...addresses import AddressSet
+from ...bound import ACTIVE
+from ...refusal import Refusal
+from ...stores.clients.sessions import strangers
+from ...stores.session_names import Session, describe_sessions
+from ..course import MIGRATE, Course
+from ..facts import Service
+from ..nodes import HELD
+from ..on_record import OnRecord
+from ..sessions.visibility import known_clients
+from ..sides import sides_now
+from ..store_look import StoreLook, will_be_fenced
+
+
+def has_moved_since_stop(store: StoreLook) -> bool:
+    """Return whether somebody may have taken a block since the unfinished migration or rehearsal stopped the nodes.
+
+    Until TS is on record, a node may have taken the block in an election during the stop. It then counts only if a
+    client has written one of its timestamps into the store.
+    """
+    record, bound = OnRecord(store.get("record") or {}), store.get("bound")
+    if record.began != MIGRATE or store.get("state") != ACTIVE or bound is None:
+        return False
+    before, ts = int(record.document.get("bound_before") or 0), int(record.numbers.get("bound", -1))
+    if ts >= before:
+        return bound > ts
+    return 0 < before < bound and any(int(witness["number"]) > before for witness in store["corroboration"])
+
+
+def refuse_second_service(bound: int | None, sessions: Sequence[Session]) -> Refusal:
+    """Return the refusal for a live timestamp service, which has one of the ``sessions``."""
+    found = (
+        f"A second timestamp service is live: no node runs, but the bound has moved to {bound}, and the store has"
+        f" sessions of others: {describe_sessions(sessions)}."
+    )
+    return Refusal("second-timestamp-service", found)
+
+
+def find_second_service(service: Service) -> list[Refusal]:
+    """Return a refusal if the plan's reading shows a second timestamp service."""
+    store = service.store
+    if not store.get("sessions") or service.run_is_at_it or not has_moved_since_stop(store):
+        return []
+    sides = sides_now(service)
+    unread = [*service.absent, *(node.name for node in service.nodes if not node.process.seen)]
+    if any(node.running for node in service.nodes) or any(sides.get(name) != HELD for name in unread):
+        return []
+    sessions = strangers(store["sessions"], AddressSet(known_clients(service)), store["view"])
+    return [refuse_second_service(store["bound"], sessions)] if sessions else []
+
+
+def check_no_second_service(service: Service, _course: Course) -> list[Refusal]:
+    """Refuse to start nodes beside a second timestamp service, unless a fence shuts it out for good."""
+    request = service.request
+    is_shut_out = will_be_fenced(service.store, request.direction) and not (request.puts_back or request.rehearsal)
+    return [] if is_shut_out else find_second_service(service)
