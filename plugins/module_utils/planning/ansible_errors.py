@@ -49,8 +49,8 @@ _ALIVE = (
 """Patterns and advice for a host that Ansible calls unreachable, although it has answered."""
 
 _REACH = (
-    "Fix the connection: ansible HOST -m ansible.builtin.ping tries it. Only if the host is gone for"
-    " good, take it out of the service's group: see 'A node is gone for good' in the runbook."
+    "Fix the connection: ansible HOST -m ansible.builtin.ping tries it. Only if the host is dead,"
+    " name it in timelock_confirmed_down: see 'A node is gone for good' in the runbook."
 )
 _MEND = "Fix what it says, on the host or in the inventory. Leave the node in its group: it may be running."
 

@@ -53,7 +53,7 @@ def unproved_nodes(service: Service) -> list[str]:
     """Return the nodes that no run can prove gone: they cannot be read, or are down and were never seen to run."""
     seen = sessions_seen(service)
     unseen = [node.name for node in service.read if not (node.running or (node.was_seen and node.name in seen))]
-    return sorted({*unseen, *(node.name for node in service.nodes if not node.probe), *unlisted_sides(service)})
+    return [*(node.name for node in service.nodes if not node.probe), *unlisted_sides(service), *unseen]
 
 
 def describe_confirmed(confirmed: Collection[str], nodes: Collection[str]) -> str:

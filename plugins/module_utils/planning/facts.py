@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any, Callable, List, Mapping, Union
 
@@ -93,6 +93,8 @@ class Request:
     """Whether NEW_LIST is only to start the nodes that are down."""
     limit: str = ""
     """The pattern for --limit that selects the service's nodes."""
+    hosts: Mapping[str, str] = field(default_factory=dict)
+    """The host of each node, as the inventory has it."""
 
     @property
     def timelock_is_lost(self) -> bool:
@@ -224,8 +226,14 @@ class Service:
     @property
     def must_be_healthy(self) -> bool:
         """Whether every node must serve. Health proves nothing, so only a migration that has not begun asks for it."""
-        takes_along = self.invalidated and bool(self.record.document.get("outcome")) and not self.record.left_embedded
-        return self.request.direction not in (REVERSE, RENAME) and not (self.record.unfinished or takes_along)
+        return self.request.direction not in (REVERSE, RENAME) and not (self.record.unfinished or self.is_joined)
+
+    @cached_property
+    def is_joined(self) -> bool:
+        """Whether the request is to migrate further nodes of a service that a finished run has left on TimeLock."""
+        record = self.record
+        is_there = self.invalidated and "outcome" in record.document and not (record.unfinished or record.left_embedded)
+        return self.request.direction == MIGRATE and is_there and bool(self.embedded or self.absent)
 
     @cached_property
     def on_timelock(self) -> list[str]:
@@ -280,7 +288,7 @@ class Service:
         unused = (None, switching.REVERSED, switching.PUT_BACK) if left_embedded else (None,)
         return all(node.switched.get("how") in unused for node in self.read)
 
-    @property
+    @cached_property
     def same_cluster(self) -> bool:
         """Whether the TimeLock on record is the one that is listed.
 

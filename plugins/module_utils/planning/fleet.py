@@ -110,6 +110,7 @@ def plan_fleet(nodes: list[FleetNode], stores: Stores, timelock: dict, settings:
         found += without
         request = _request(members[0], settings, choice, reasons, {
             "limit": _limit(members, binding),
+            "hosts": {member["name"]: member["host"] for member in members},
             "known_clients": tuple(settings["known_clients"] + store.get("known_clients", [])),
             "other_clients": other_clients(clients, name),
             "unidentified": tuple(unidentified_clients(clients, name)),

@@ -17,11 +17,12 @@ from .checks.manual_migration import needed_repair
 from .checks.node_checks import DOWN
 from .checks.record_checks import refuse_locked
 from .confirmation import confirmed_on_record, unproved_nodes, with_confirmed
-from .course import MOVES, NEW_LIST, RENAME, REVERSE, ROLLING
+from .course import MIGRATE, MOVES, NEW_LIST, RENAME, REVERSE, ROLLING
 from .facts import Service
 from .nodes import EMBEDDED_MODES, HELD
 from .service import plan_service
 from .service_plan import ServicePlan
+from .starts import EMBEDDED
 from .ways_out import ABORT, RESUME, Choice, asking, choose, number_to_vouch_for, takes_nodes_along, timelock_is_away
 
 MIGRATE_ALL = "migrate.yml"
@@ -46,7 +47,7 @@ class Next(NamedTuple):
     again: str | None = None
     """What the last run has tried in vain, if the service needs nothing."""
     start: Sequence[str] = ()
-    """The nodes to start by hand: no run is unfinished, and the service has its embedded timestamps."""
+    """The nodes to start by hand: the service has its embedded timestamps, and no run would start them."""
 
 
 class Call(NamedTuple):
@@ -74,21 +75,38 @@ def next_command(service: Service, plan: ServicePlan, found: Sequence[Refusal | 
     wanted = _wanted(service)
     if wanted is None:
         return Next(again=accepted(_given_up(service)))
-    refusals = planned(wanted).refusals
-    if stopped := _only_stopped(service, refusals):
+    onward = planned(wanted)
+    refusals = onward.refusals or _reasons_for_no_start(service, onward)
+    starts_no_more = bool(refusals) or onward.only_back or wanted.choice.puts_back or wanted.choice.rehearsal
+    if stopped := _only_stopped(service, refusals) or (_left_stopped(service, plan) if starts_no_more else []):
         return Next(start=stopped)
     others = _fallbacks(service, wanted, is_stuck=bool(refusals) or service.is_down)
     otherwise = accepted(call for call in others if call and call.choice != wanted.choice)
     return Next(wanted.do, refusals, otherwise or (_on_confirmation(service, found) if refusals else None))
 
 
+def _reasons_for_no_start(service: Service, plan: ServicePlan) -> list[Mapping[str, Any]]:
+    """Return why the nodes are left out, if the ``plan`` leaves out all that do not serve."""
+    starts_one = any(not node.serves and node.name not in plan.nodes_left_out for node in service.nodes)
+    return [] if starts_one else list(plan.nodes_left_out.values())
+
+
 def _on_confirmation(service: Service, found: Sequence[Refusal | str]) -> str | None:
-    """Return the command that the plan accepts if the operator confirms that the nodes without a proof are down."""
-    confirmed = with_confirmed(service, unproved_nodes(service))
-    if confirmed.confirmed_down == service.confirmed_down:
-        return None
-    calls = filter(None, (_wanted(confirmed), _way_out(confirmed, ABORT)))
-    return next((call.do for call in calls if plan_service(asking(confirmed, call.choice), found).todo in MOVES), None)
+    """Return the command that the plan accepts if the operator confirms nodes to be down. It names none needlessly."""
+
+    def accepted(names: list[str]) -> str | None:
+        confirmed = with_confirmed(service, names)
+        calls = [_wanted(confirmed), _way_out(confirmed, ABORT)] if confirmed is not service else []
+        plans = ((call.do, plan_service(asking(confirmed, call.choice), found)) for call in calls if call)
+        return next((do for do, plan in plans if plan.todo in MOVES), None)
+
+    names = [name for name in unproved_nodes(service) if name not in service.confirmed_down]
+    command = accepted(names) if names else None
+    for name in names if command else ():
+        fewer = [other for other in names if other != name]
+        if fewer and (shorter := accepted(fewer)):
+            names, command = fewer, shorter
+    return command
 
 
 def _wanted(service: Service) -> Call | None:
@@ -148,6 +166,19 @@ def _only_stopped(service: Service, refusals: Sequence[Mapping[str, Any]]) -> li
     if not is_embedded or {refusal["code"] for refusal in refusals} != {DOWN}:
         return []
     return [node.name for node in service.nodes if not node.running]
+
+
+def _left_stopped(service: Service, plan: ServicePlan) -> list[str]:
+    """Return the embedded nodes that are down after a run has put the service back: it starts only those that ran."""
+    record, login = service.record, (service.store.get("fence") or {}).get("state")
+    is_back = record.began == MIGRATE and record.was_put_back and service.live and not record.client_may_migrate
+    is_shut_out = bool(login and not login["enabled"])
+    present = [node for node in service.nodes if not node.is_absent]
+    if not is_back or is_shut_out or not set(plan.sides.values()) <= {EMBEDDED, HELD} or service.run_is_at_it:
+        return []
+    stopped = [node.name for node in present if not node.running]
+    is_released = all(node.mode in EMBEDDED_MODES for node in present)
+    return stopped if is_released else []
 
 
 def _way_out(service: Service, way_out: str) -> Call | None:

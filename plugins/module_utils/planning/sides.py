@@ -76,6 +76,10 @@ def _side_now(service: Service, node: Node) -> str:
     own = side_of(node)
     if node.mode == HELD:
         return noted if node.is_held_and_down else own if noted in (HELD, own) and _is_in_use(service, own) else UNKNOWN
+    # The store refuses the file of such a node, as AtlasDB refuses a hold.
+    is_stopped = node.is_absent and node.is_down and not node.running
+    if is_stopped and own == EMBEDDED and service.invalidated and service.record.began != REVERSE:
+        return HELD
     has_old_process = own != EMBEDDED and own == goal_of(service) and node.process.older_than_file
     return own if noted == own or (_is_in_use(service, own) and not has_old_process) else UNKNOWN
 
@@ -101,7 +105,7 @@ def is_open(service: Service) -> bool:
     if service.request.direction == REVERSE:
         return service.live
     if not _was_opened(service):
-        return service.turns_around
+        return service.turns_around or service.is_joined
     return all(side in (HELD, goal_of(service)) for side in _sides_that_count(service).values())
 
 
@@ -120,10 +124,10 @@ def opened_side(service: Service) -> str | None:
 
 
 def _relies_on_record(service: Service) -> bool:
-    """Whether the run goes on with an unfinished one. A repair may lack proofs until it has passed its read back."""
+    """Whether the run goes on from an earlier one. A repair may lack proofs until it has passed its read back."""
     request, record = service.request, service.record
     needs_all = request.rehearsal or request.puts_back or (record.document.get("repair") and not _was_opened(service))
-    return record.unfinished and not needs_all and not check_no_other_procedure(service)
+    return (record.unfinished or service.is_joined) and not needs_all and not check_no_other_procedure(service)
 
 
 def _stays_on_timelock(service: Service) -> bool:
@@ -187,7 +191,7 @@ def without_absent(service: Service, course_of: Callable[[Service], Course]) -> 
         course = course_of(rest)
         stop = tuple(name for name in course.stop if name in down)
         return rest, replace(course, stop=stop, turns=(down,), left_out=absent)
-    goes_on = service.record.unfinished and not check_no_other_procedure(service)
+    goes_on = (service.record.unfinished or service.is_joined) and not check_no_other_procedure(service)
     if goes_on and service.request.direction in (MIGRATE, REVERSE, RENAME):
         course, sides = course_of(rest), _sides_that_count(service)
         goes_forward = course.todo in MOVES and not service.request.puts_back

@@ -68,8 +68,8 @@ def prepare(caller: Coordinator, given: Given) -> Intent:
 def _prepare_to_go_back(caller: Coordinator, given: Given, intent: Intent) -> None:
     """The intent on record stays that of the unfinished run. The namespace that a service is to stay on is checked."""
     known = given.known
-    changes: Document = {} if known.direction == NEW_LIST else {"aborted": True, **sides_to_record(given)}
-    intent.document = update_record(caller, known, changes)["document"]
+    changes: Document = {"aborted": True, **_bound_before(given.plan), **sides_to_record(given)}
+    intent.document = update_record(caller, known, {} if known.direction == NEW_LIST else changes)["document"]
     if known.direction in (REVERSE, RENAME):
         require_timelock_above(given.plan, ask_timelock(caller, known, known.left_namespace)["fresh_timestamp"])
 
@@ -130,7 +130,7 @@ def _intent(known: Known) -> Document:
         "service": known.service,
         "nodes": plan.nodes,
         "identity": plan.identity,
-        "bound_before": None if plan.bound is None else str(plan.bound),
+        **_bound_before(plan),
         "sessions_seen": plan.sessions_seen,
         "sessions_recalled": plan.sessions_recalled,
         "pooler": plan.view.get("pooler"),
@@ -145,6 +145,10 @@ def _intent(known: Known) -> Document:
         "highest_proved": plan.highest_proved,
         **(Document() if plan.rehearsal else claimed),
     }
+
+
+def _bound_before(plan: ServicePlan) -> Document:
+    return {"bound_before": None if plan.bound is None else str(plan.bound)}
 
 
 def _part_of(node: str, known: Known) -> Part:

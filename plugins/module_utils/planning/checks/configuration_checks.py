@@ -12,12 +12,12 @@ from ...bound import ACTIVE, INVALIDATED
 from ...client_config.reading import LEADER
 from ...refusal import Refusal
 from ...timelock.servers import in_common, in_order
-from ..course import MIGRATE, REVERSE, Course
+from ..course import MIGRATE, RENAME, REVERSE, Course
 from ..facts import Findings, Service
 from ..grouping import grouped
 from ..nodes import HELD, TIMELOCK, Node
 from ..on_record import OnRecord
-from .first_start import corrected_nodes, has_served
+from .first_start import corrected_nodes, has_ended, has_served
 
 _OF_ALL = ("namespace", "store", "kvs")
 """The keys that all nodes of a service share, even while some are on TimeLock already and others are held."""
@@ -31,7 +31,12 @@ GIVE_IT_THEIRS = (
 def check_nodes_agree(service: Service, _course: Course) -> list[Refusal]:
     """Refusals if the nodes' configurations do not describe the same service."""
     # other_timelock judges the lists of an unfinished run.
-    return differences(service.read, ("timelock_servers",) if service.record.unfinished else ())
+    return differences(service.read, ("timelock_servers",) if _goes_on(service) else ())
+
+
+def _goes_on(service: Service) -> bool:
+    """Return whether the run must come before server_list.yml, which takes no service that is in between."""
+    return service.record.unfinished or service.is_joined
 
 
 def differences(nodes: Sequence[Node], but: tuple[str, ...] = ()) -> list[Refusal]:
@@ -117,7 +122,7 @@ def check_same_timelock(service: Service, _course: Course) -> Findings:
             continue
         said = f"The node {node.name} uses {', '.join(in_order(used)) or 'no server'}."
         said += f" The inventory names {', '.join(in_order(named)) or 'none'}."
-        if one_cluster and service.record.unfinished and not lost:
+        if one_cluster and _goes_on(service) and not lost:
             found.append(f"{said} If the service stays on TimeLock, run server_list.yml when this run has ended")
         else:
             do = _ASK_THE_LOST_ONE if lost else _ONE_CLUSTER if one_cluster else None
@@ -156,10 +161,11 @@ def lists_of_servers(service: Service) -> list[tuple[Node, list[str], list[str]]
 
 
 def check_namespace_on_record(service: Service, _course: Course) -> list[Refusal]:
-    """Refusals for nodes whose namespace differs from the recorded one, unless a run is unfinished."""
-    if service.record.unfinished:
+    """Refusals for nodes whose namespace differs from the recorded one, unless a run is about to change that."""
+    record, is_migrated = service.record, service.invalidated and has_ended(service)
+    if record.began == RENAME or (record.unfinished and not is_migrated):
         return []
-    return _on_left_namespace(service.read, service.record) + _on_other_namespace(service.read, service.record)
+    return _on_left_namespace(service.read, record) + _on_other_namespace(service.read, record, is_migrated)
 
 
 def _is_ahead(node: Node, record: OnRecord) -> bool:
@@ -203,13 +209,15 @@ def _on_left_namespace(nodes: Sequence[Node], record: OnRecord) -> list[Refusal]
     return refusals
 
 
-def _on_other_namespace(nodes: Sequence[Node], record: OnRecord) -> list[Refusal]:
+def _on_other_namespace(nodes: Sequence[Node], record: OnRecord, is_migrated: bool = False) -> list[Refusal]:
     """Refusals for nodes on TimeLock with a namespace that the ``record`` knows nothing of.
 
-    That namespace's counter is unrelated to the timestamps that the service got before.
+    That namespace's counter is unrelated to the timestamps that the service got before. If the service
+    ``is_migrated``, an embedded or held node counts too: a run would ask TimeLock for its namespace.
     """
     now, own = record.document.get("namespace"), (record.document.get("namespace"), record.document.get("renamed_from"))
-    others = [node for node in _judged_by(record, nodes) if node.mode == TIMELOCK and node.namespace not in own]
+    judged = [node for node in _judged_by(record, nodes) if is_migrated or node.mode == TIMELOCK]
+    others = [node for node in judged if node.namespace not in own]
     if not now or not others:
         return []
     found = ", ".join(f"{node.name} uses the namespace {node.namespace}" for node in others)

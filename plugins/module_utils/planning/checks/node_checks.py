@@ -42,6 +42,8 @@ def check_nodes_ready(service: Service, course: Course, sound: bool) -> list[Ref
         objected = _objected(node, course)
         # Why a file is not on the host says more than that it is not.
         beside_the_point = ("config-missing",) * bool(objected) + _OF_A_MIGRATION.get(service.request.direction, ())
+        # A node that stays held needs no new file.
+        beside_the_point += ("config-invalid",) * (node.name in course.left_out)
         problems = [one for one in node.facts["problems"] if one["code"] not in beside_the_point]
         found += [node.refusal(one) for one in problems] + objected
         if node.config:
@@ -133,7 +135,10 @@ def check_down_nodes_were_seen(service: Service, course: Course) -> Findings:
         return []
     seen = sessions_seen(service)
     down = [node for node in service.nodes if node.name in course.stop and node.mode != HELD and node.is_down]
-    return refuse_unseen_nodes(service, [node.name for node in down if not (node.was_seen and node.name in seen)])
+    unseen = [node.name for node in down if not (node.was_seen and node.name in seen)]
+    if not (service.request.puts_back or course.only_back):
+        unseen += [node.name for node in service.nodes if node.mode == HELD and not node.was_seen]
+    return refuse_unseen_nodes(service, unseen)
 
 
 def check_no_node_serves_unseen(service: Service, _course: Course) -> list[Refusal]:

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Detects a second embedded timestamp service: a client that takes a block of the store while no node runs."""
+"""Detects a second embedded timestamp service: a client that takes a block of the store while no node serves."""
 
 from __future__ import annotations
 
@@ -36,10 +36,15 @@ def has_moved_since_stop(store: StoreLook) -> bool:
     return 0 < before < bound and any(int(witness["number"]) > before for witness in store["corroboration"])
 
 
+def could_serve(running: int, nodes: int) -> bool:
+    """Return whether so many ``running`` nodes may have a leader. A minority takes no block."""
+    return 2 * running >= nodes
+
+
 def refuse_second_service(bound: int | None, sessions: Sequence[Session]) -> Refusal:
     """Return the refusal for a live timestamp service, which has one of the ``sessions``."""
     found = (
-        f"A second timestamp service is live: no node runs, but the bound has moved to {bound}, and the store has"
+        f"A second timestamp service is live: no node serves, but the bound has moved to {bound}, and the store has"
         f" sessions of others: {describe_sessions(sessions)}."
     )
     return Refusal("second-timestamp-service", found)
@@ -50,11 +55,15 @@ def find_second_service(service: Service) -> list[Refusal]:
     store = service.store
     if not store.get("sessions") or service.run_is_at_it or not has_moved_since_stop(store):
         return []
-    sides = sides_now(service)
-    unread = [*service.absent, *(node.name for node in service.nodes if not node.process.seen)]
-    if any(node.running for node in service.nodes) or any(sides.get(name) != HELD for name in unread):
+    sides, read = sides_now(service), [node.name for node in service.nodes if node.process.seen]
+    unread = [name for name, side in sides.items() if name not in read and side != HELD]
+    if could_serve(len(unread), len(sides)) or any(node.running and not node.is_down for node in service.nodes):
         return []
-    sessions = strangers(store["sessions"], AddressSet(known_clients(service)), store["view"])
+    may_run = [*unread, *(node.name for node in service.nodes if node.running)]
+    hosts = [host for name, host in service.request.hosts.items() if name in may_run]
+    own = AddressSet([address for host in hosts for address in service.request.resolve(host)])
+    others = strangers(store["sessions"], AddressSet(known_clients(service)), store["view"])
+    sessions = [session for session in others if session["address"] not in own]
     return [refuse_second_service(store["bound"], sessions)] if sessions else []
 
 

@@ -52,7 +52,7 @@ def _own(nodes: list[Node], adopted: bool, store: StoreLook, record: OnRecord, s
     if record.document.get("namespace"):
         here = said or in_common(record.document.get("servers") or [], servers)
         later = {node.namespace for node in read if is_of_later_run(node, record)}
-        own = record.namespaces if record.began == RENAME else used & record.namespaces
+        own = record.namespaces if record.began == RENAME else used & {record.document["namespace"]}
         return own | later if here else set()
     return used if said or store.get("state") == INVALIDATED else set()
 

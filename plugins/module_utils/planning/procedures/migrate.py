@@ -79,7 +79,7 @@ def course(service: Service) -> Course:
 def _todo(service: Service) -> str:
     if service.request.repair:
         return MIGRATE if manual_migration.needed_repair(service) else LEFT_ALONE
-    return NOTHING if service.done else MIGRATE
+    return NOTHING if service.done and not service.is_joined else MIGRATE
 
 
 def _to_stop(service: Service) -> list[str]:

@@ -127,7 +127,7 @@ def new_namespace(service: Service, course: Course) -> list:
     if shared:
         said = f"The new name {target} is already the namespace of {', '.join(shared)}."
         found.append(Refusal("inventory-namespace-shared", said, _ANOTHER))
-    if service.timelock.refusals or course.todo == NOTHING:
+    if service.timelock.refusals or course.todo == NOTHING or (service.live and not service.on_timelock):
         return found
     wrong = _unusable(service)
     return [*found, wrong] if wrong else found

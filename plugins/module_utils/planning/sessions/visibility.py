@@ -352,7 +352,10 @@ def sessions_seen(service: Service) -> list[str]:
     What a finished run saw counts only for a node that is down now. The operator's confirmation stands in for it.
     """
     recalled = [node.name for node in service.nodes if service.record.unfinished or node.is_down]
-    earlier = [name for name in service.record.document.get("sessions_seen", []) if name in recalled]
+    seen, known = service.record.document.get("sessions_seen", []), service.record.document.get("nodes", [])
+    # A node that a run has seen, and the record does not name, had another name in the inventory then.
+    renamed = [node.name for node in service.nodes if node.obeyed_epoch and node.was_seen and node.name not in known]
+    earlier = [name for name in recalled if name in seen or (name in renamed and known and set(known) <= set(seen))]
     now = [name for name, proof in probes_that_see_nodes(service).items() if proof["sessions"]]
     return [name for name in service.names if name in (*now, *earlier, *service.confirmed_down)]
 
