@@ -1,0 +1,52 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Search histories for a fault, and tell the shortest one of each kind. Exits with 1 if there is any."""
+
+from __future__ import annotations
+
+import argparse
+import collections
+import gc
+import multiprocessing
+import os
+import sys
+import time
+
+from .controller import simulating
+from .search import Draw, shrink
+
+_MIGRATED = {}
+
+
+def judge(seed):
+    """Return the seed, how many runs its history had, and its Finding or None."""
+    draw = Draw(seed, _MIGRATED)
+    finding = draw.judge()
+    return seed, draw.simulation.world.runs, finding
+
+
+def main():
+    parser = argparse.ArgumentParser(prog="python -m histories", description=__doc__)
+    parser.add_argument("--count", type=int, default=2000, help="how many histories")
+    parser.add_argument("--from", dest="first", type=int, default=0, help="the first seed")
+    parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="how many processes")
+    options = parser.parse_args()
+    began, runs, found = time.monotonic(), 0, collections.defaultdict(dict)
+    gc.freeze()
+    gc.set_threshold(100_000)
+    with simulating(), multiprocessing.get_context("fork").Pool(options.jobs) as pool:
+        for seed, its_runs, finding in pool.imap(judge, range(options.first, options.first + options.count), 10):
+            runs += its_runs
+            if finding:
+                found[finding.kind][seed] = finding
+        shortest = [min(by_seed.values(), key=lambda finding: len(finding.story)) for by_seed in found.values()]
+        for by_seed, finding in zip(found.values(), pool.imap(shrink, shortest), strict=True):
+            print(f"{len(by_seed)} histories, such as those of the seeds {list(by_seed)[:8]}:\n{finding.story}\n")
+    failed = sum(map(len, found.values()))
+    print(f"{options.count} histories with {runs} runs in {time.monotonic() - began:.0f} s; {failed} went wrong")
+    return bool(failed)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

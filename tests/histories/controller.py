@@ -1,0 +1,328 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""One run of a playbook in the simulated world: each module of the roles is the product's own Python."""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import functools
+import sys
+import time
+from datetime import UTC, datetime
+from types import SimpleNamespace
+from unittest import mock
+
+from ansible_collections.atlasdb.timelock.plugins.action import client_config, client_config_info
+from ansible_collections.atlasdb.timelock.plugins.filter import calls, fleet
+from ansible_collections.atlasdb.timelock.plugins.module_utils import addresses, proofs
+from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config import node_facts
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node import hold_trial, module_base
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import (
+    fleet_plan,
+    node_info,
+    node_offline,
+    node_online,
+    node_stage,
+)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.failed_services import (
+    plain_command_lines,
+)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.arguments import registered_options
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handover_check import handover_check
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handover_step import handover_step
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run import journal, operation
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import interface, opening
+from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import cluster
+from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.servers import parse_server
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions import task_caller
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.proving_action import ProvingAction
+
+from .machine import PORT, Machine, PowerCut
+from .playbooks import Interpreter, arguments_of
+from .servers import Store, TimeLock
+from .templates import ENVIRONMENT
+from .world import CONFIG, SERVICE, Violation
+
+MACHINE = Machine()
+_NODE_MODULES = {
+    module.__name__.rpartition(".")[2]: module.OPERATION
+    for module in (node_info, node_offline, node_online, node_stage)
+}
+_UNREACHABLE = {"unreachable": True, "changed": False, "msg": "No route to host"}
+_ONLY_OUTPUT = ("say", "node_facts")
+_INVENTORY = {
+    "atlasdb_service_name": SERVICE, "atlasdb_config_path": CONFIG, "atlasdb_version": "0.905.0",
+    "atlasdb_service_ports": [PORT], "timelock_client_ssl": {"trustStorePath": "/srv/orders/trust.jks"},
+    "timelock_report_dir": "/reports", "timelock_store_timeout": 4, "timelock_session_wait": 2,
+    "ansible_forks": 5, "ansible_run_tags": ["all"],
+}  # fmt: skip
+_PURE = {
+    function.__name__: functools.lru_cache(4096)(function)
+    for function in (parse_server, addresses.split, dataclasses.fields)
+}
+ENVIRONMENT.filters.update(
+    (f"atlasdb.timelock.{name}", function)
+    for name, function in {**fleet.FilterModule().filters(), **calls.FilterModule().filters()}.items()
+)
+ENVIRONMENT.filters["atlasdb.timelock.expected_times"] = lambda *_: {}
+
+
+class Killed(BaseException):
+    """The controller has died."""
+
+
+class _Clock:
+    """Stands in for the module time. A sleep takes at least two seconds, which keeps loops that poll short."""
+
+    run = None
+    strftime = staticmethod(time.strftime)
+
+    def time(self):
+        return MACHINE.world.now
+
+    monotonic = time
+
+    def gmtime(self):
+        return self.date().timetuple()
+
+    def date(self):
+        return datetime.fromtimestamp(self.time(), UTC)
+
+    def sleep(self, seconds):
+        if self.run.pending:
+            self.run.run_pending()
+        elif seconds:
+            MACHINE.world.pass_time(max(seconds, 2))
+
+
+CLOCK = _Clock()
+
+
+def _with_defaults(spec, arguments):
+    """Return the ``arguments`` as Ansible's validation would, which takes longer than a whole step."""
+    found = dict(arguments)
+    for name, option in spec.items():
+        value = found.get(name)
+        if value is None:
+            found[name] = option.get("default")
+        elif "options" in option and name != "service":
+            inner = functools.partial(_with_defaults, option["options"])
+            found[name] = list(map(inner, value)) if isinstance(value, list) else inner(value)
+    assert len(found) == len(spec), f"unknown options: {found.keys() - spec.keys()}"
+    return found
+
+
+def _remembering(function, key_of):
+    results = {}
+
+    def remembered(*arguments, **named):
+        key = key_of(*arguments, **named)
+        if key not in results:
+            results[key] = function(*arguments, **named)
+        return results[key]
+
+    return remembered
+
+
+def _parsing_once():
+    """Return replacements that parse and edit each configuration once. There are only some hundred different ones."""
+
+    def key_of(node, *arguments, **named):
+        given = [getattr(argument, "install_text", argument) for argument in arguments]
+        return node.install, node.former, repr((node._options, given, named))
+
+    names = ("read", "transformed", "anew", "own_digest")
+    return [(node_facts.NodeConfig, name, _remembering(getattr(node_facts.NodeConfig, name), key_of)) for name in names]
+
+
+@contextlib.contextmanager
+def simulating():
+    """Within this block, the product reaches the world of the current Run in place of the real one."""
+    product = [module for name, module in sys.modules.items() if name.startswith(proofs.__package__)]
+    assert hold_trial in product, "node_offline imports it late, and it must get the clock too"
+    replacements = [
+        *MACHINE.replacements(),
+        *_parsing_once(),
+        *(
+            (module, name, cached)
+            for name, cached in _PURE.items()
+            for module in product
+            if vars(module).get(name) is cached.__wrapped__
+        ),
+        *((module, "time", CLOCK) for module in (*product, fleet) if getattr(module, "time", None) is time),
+        *((module, "boot_id", lambda: "boot") for module in (proofs, fleet_plan)),
+        *((module, "holder_gone", lambda _holder: True) for module in (task_caller, fleet_plan)),
+        (
+            task_caller,
+            "holder_of_worker",
+            lambda _run: {"user": "operator", "host": "controller", "since": f"{CLOCK.date():%FT%TZ}"},
+        ),
+        (journal, "read", lambda _path: []),
+        (opening, "PostgresStore", lambda _kvs: Store(MACHINE.world)),
+        (cluster, "TimeLock", lambda urls, **_options: TimeLock(MACHINE.world, urls)),
+        (operation, "ArgumentSpecValidator", lambda spec, **_rules: spec),
+        (fleet_plan, "ThreadPoolExecutor", lambda _size: contextlib.nullcontext(SimpleNamespace(map=map))),
+        *(
+            (client_config_info, name, lambda *_: None)
+            for name in ("first_reach_request", "reach_result", "try_login_on_node")
+        ),
+        (fleet, "as_seen_here", lambda hostvars: hostvars),
+        (fleet, "_Readable", lambda variables: variables),
+        (fleet, "to_type", plain_command_lines),
+        (fleet, "command_for", lambda do: do if ".yml" in do else None),
+    ]
+    with contextlib.ExitStack() as stack:
+        for holder, name, replacement in replacements:
+            stack.enter_context(mock.patch.object(holder, name, replacement))
+        yield
+
+
+class _Exit(Exception):
+    """A node's module has ended, with its result."""
+
+
+def _exit(**result):
+    raise _Exit(result)
+
+
+class Run(Interpreter):
+    """A run with further ``variables``. ``before_call(run)`` may bring faults before each call that leaves the controller.
+
+    A fault may set ``fate``, which is then given the call in place of making it.
+    """
+
+    def __init__(self, world, variables, before_call):
+        world.runs += 1
+        name = f"{world.runs:06}"
+        common = {**_INVENTORY, "timelock_server_urls": world.servers, "lookup": lambda *_, **_named: name, **variables}
+        super().__init__({host.name: {**common, "ansible_host": f"127.0.1.{host.number}"} for host in world.listed})
+        self.world, self._before_call, self._hosts = world, before_call, {host.name: host for host in world.listed}
+        self.step = self.module = self.target = self.fate = self.reported_verdict = None
+        self._effects = []
+        MACHINE.world, CLOCK.run = world, self
+
+    def perform(self, task, host, value_of):
+        if task.action in _ONLY_OUTPUT:
+            return {}
+        step, arguments = value_of("timelock_step"), arguments_of(task, value_of)
+        self.step = step if isinstance(step, str) else None
+        if task.action in ("node_offline", "node_online"):
+            return self._prove_on_node(task.action, host, arguments)
+        return getattr(self, f"_{task.action}")(host, arguments)
+
+    def _fail(self, _host, arguments):
+        return {"failed": True, **arguments}
+
+    def _handover_report(self, _host, arguments):
+        self.reported_verdict = arguments.get("verdict")
+        return {}
+
+    def _pause(self, _host, arguments):
+        self.world.pass_time(arguments["seconds"])
+        return {}
+
+    def _call(self, module, target, make):
+        """Return the result of ``make``, a call of ``module`` on the host ``target`` or else on the servers."""
+        self.module, self.target = module, target
+        self._before_call(self)
+        self.world.pass_time(0.05)
+        fate, self.fate = self.fate, None
+        return fate(make) if fate else make()
+
+    def lost_answer(self):
+        """Return what the controller gets if the answer to the current call is lost."""
+        if self.target:
+            return dict(_UNREACHABLE)
+        if self.module.startswith("timelock"):
+            return Refusal("timelock-unreachable", "The connection was reset.").result()
+        return interface.unseen(Refusal(interface.STORE_AWAY, "The connection was reset.")).result()
+
+    def _journalled(self, host, module, _arguments, perform, step=None):
+        result = perform()
+        if module in journal.EFFECTS:
+            who = {"run": "", "service": SERVICE, "node": host, "step": step or self.step}
+            line = {"time": CLOCK.date().isoformat(), **journal.entry(journal.EFFECTS[module], who, result)}
+            self._effects += journal.short([line], SERVICE)
+        return result
+
+    # On the controller.
+
+    def _caller(self, host):
+        def run(call):
+            make = functools.partial(
+                operation._run, call.function, _with_defaults(call.validator, call.arguments), False
+            )
+            return make() if call.module in ("fleet_plan", "handover_check") else self._call(call.module, None, make)
+
+        around = functools.partial(self._journalled, host)
+        return task_caller.TaskCaller(
+            False, SimpleNamespace(around=around, life_sign=dict, summary=self._effects.copy), run
+        )
+
+    def _handover_step(self, host, arguments):
+        settings = self.hostvars[host]["timelock_settings"]
+        options = registered_options(settings, [self.hostvars[node] for node in settings["nodes"]], [])
+        return _without_crash(handover_step({**options, **arguments}, self._caller(host)))
+
+    def _fleet_plan(self, host, arguments):
+        return _without_crash(operation.attempt(fleet_plan.fleet_plan, arguments, self._caller(host)))
+
+    def _handover_check(self, host, arguments):
+        arguments = {**arguments, "that": [arguments["that"]]}
+        return _without_crash(operation.attempt(handover_check, arguments, self._caller(host)))
+
+    # On a node.
+
+    def _on_node(self, name, module, arguments, _task_vars=None):
+        host, work = self._hosts[name], _NODE_MODULES[module]
+        params = _with_defaults(work.argument_spec, arguments)
+        ansible = SimpleNamespace(params=params, check_mode=False, exit_json=_exit, fail_json=_exit)
+
+        def make():
+            outer, MACHINE.host = MACHINE.host, host
+            try:
+                if host.is_reachable:
+                    module_base.run_module(ansible, functools.partial(work.work, ansible))
+            except _Exit as ended:
+                return ended.args[0] if host.is_reachable else dict(_UNREACHABLE)
+            except PowerCut:
+                host.is_on, host.client = False, None
+            finally:
+                MACHINE.host, MACHINE.renames_until_power_cut = outer, None
+            return dict(_UNREACHABLE)
+
+        return self._call(module, host, make)
+
+    def _node_info(self, host, arguments):
+        return self._on_node(host, "node_info", arguments)
+
+    def _act_as(self, action, host, arguments):
+        plugin = object.__new__(action.ActionModule)
+        plugin.on_node, plugin.rendering = functools.partial(self._on_node, host), lambda *_: {}
+        try:
+            return plugin.act(_with_defaults(plugin.argument_spec, arguments), {})
+        except Refusal as refusal:
+            return refusal.result()
+
+    def _client_config_info(self, host, arguments):
+        return {"taken": proofs.stamp_now(), **self._act_as(client_config_info, host, arguments)}
+
+    def _client_config(self, host, arguments):
+        return self._act_as(client_config, host, arguments)
+
+    def _prove_on_node(self, module, host, arguments):
+        began = proofs.stamp_now()
+        result = self._journalled(host, module, arguments, functools.partial(self._on_node, host, module, arguments))
+        taken = proofs.later_stamp(began, result.get(ProvingAction.elapsed, 0))
+        action = SimpleNamespace(_task=SimpleNamespace(args=arguments))
+        stamped = ProvingAction.stamped(action, result, taken, {"inventory_hostname": host})
+        return {**result, **stamped, "seconds": self.world.now - began["wall"]}
+
+
+def _without_crash(result):
+    if result.get("failed") and "code" not in result:
+        raise Violation(f"the product has crashed in {result['msg']}", result.get("exception", ""))
+    return result

@@ -1,0 +1,385 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What can happen to the world between two runs, and inside one.
+
+Each fault says when it is possible. What is left out there is what only the operator can prevent, and stands in "What
+is not proved" in docs/how-it-stays-safe.md.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Callable
+from typing import NamedTuple
+
+from .controller import MACHINE, Killed
+from .world import BLOCK, CONFIG, INVALIDATED, NEW_LOGIN, OLD_LOGIN, SERVICE, Host, parse
+
+BETWEEN, INSIDE, ANY_TIME = (False,), (True,), (False, True)
+
+
+class Fault(NamedTuple):
+    """``happen`` and ``is_possible`` take the world, the host if the ``words`` name one, and the run if one is at work."""
+
+    words: str
+    weight: float
+    times: tuple
+    is_possible: Callable
+    happen: Callable
+
+    @property
+    def needs_host(self):
+        return "{}" in self.words
+
+
+FAULTS: dict[str, Fault] = {}
+
+
+def fault(words, weight, times=ANY_TIME, when=lambda *_: True):
+    """Register the decorated function as a Fault."""
+
+    def register(happen):
+        FAULTS[happen.__name__] = Fault(words, weight, times, when, happen)
+        return happen
+
+    return register
+
+
+def is_unfinished(world):
+    """Return whether the status would show an unfinished run."""
+    return bool(world.record and world.record.document.get("unfinished"))
+
+
+def right_file(world, host):
+    """Return the file that a chart has for ``host`` if it is kept in step with the runs that have finished."""
+    document = world.record.document if world.record else {}
+    is_on_timelock = world.store == INVALIDATED and world.source
+    content = world.last_for_timelock if is_on_timelock else world.embedded_file(host)
+    return re.sub(
+        rb"(?m)^( +(?:namespace|client): ).*", rb"\g<1>" + document.get("namespace", SERVICE).encode(), content
+    )
+
+
+def start_from_outside(world, host, run, is_idle=False):
+    """Start the node as a boot or a person does, unless the operator has to prevent that."""
+    configuration = parse(host.content)
+    namespace, is_at_rest = configuration and configuration.namespace, not (run or is_unfinished(world))
+    if host.is_confirmed_down and not is_at_rest:
+        return
+    if namespace and (host.has_foreign_file or host.is_confirmed_down):
+        is_current = is_at_rest and any(one.client.configuration.namespace == namespace for one in world.connected)
+        if not (is_current or world.is_rolled_back):
+            return
+    world.start(host, is_idle)
+
+
+def deploy(world, host, content, run):
+    """Give ``host`` a file and restart it, as configuration management does."""
+    world.write(host, CONFIG, content)
+    host.client, host.has_foreign_file = None, True
+    start_from_outside(world, host, run)
+
+
+# The controller, and its calls.
+
+
+@fault("the run is killed", 30, INSIDE)
+def kill(_world, _host, _run):
+    raise Killed
+
+
+@fault("the run is killed, with its call still under way", 6, INSIDE, lambda _w, _h, run: "info" not in run.module)
+def kill_in_flight(world, _host, run):
+    def delay(make):
+        world.late.append(make)
+        raise Killed
+
+    run.fate = delay
+
+
+@fault("the call is made, and its answer is lost", 5, INSIDE)
+def lose_answer(_world, _host, run):
+    run.fate = lambda make: make() and run.lost_answer()
+
+
+@fault("the call times out, and is still under way", 4, INSIDE, lambda _w, _h, run: "info" not in run.module)
+def time_out(world, _host, run):
+    run.fate = lambda make: world.late.append(make) or run.lost_answer()
+
+
+@fault("the call that was under way arrives", 40, when=lambda world, *_: world.late)
+def arrive(world, _host, _run):
+    world.late.pop(0)()
+
+
+@fault("the host loses its power in the middle of the call", 4, INSIDE, lambda _w, _h, run: run.target)
+def cut_power(world, _host, _run):
+    MACHINE.renames_until_power_cut = 1 + world.pids % 4
+
+
+# The servers.
+
+
+@fault("the store stops answering the run", 2, INSIDE)
+def lose_store(world, _host, _run):
+    world.store_answers = False
+
+
+@fault("TimeLock stops answering the run", 2, INSIDE)
+def lose_timelock(world, _host, _run):
+    world.timelock_answers = False
+
+
+@fault("TimeLock elects another leader", 1)
+def elect(world, _host, _run):
+    world.timelock_leader = (world.timelock_leader + 1) % 3
+    world.namespaces = {name: counter + BLOCK for name, counter in world.namespaces.items()}
+
+
+@fault("ten minutes pass", 3)
+def wait(world, _host, _run):
+    world.pass_time(600)
+
+
+# The hosts.
+
+
+def _is_reachable(_world, host, _run):
+    return host.is_reachable
+
+
+@fault("Ansible loses {}, which runs on", 6, when=_is_reachable)
+def lose_ssh(_world, host, _run):
+    host.has_ssh = False
+
+
+@fault(
+    "{} is cut off from everything, and runs on",
+    3,
+    when=lambda _w, host, _r: host.is_reachable and not _is_unknown(host),
+)
+def isolate(_world, host, _run):
+    host.has_network = False
+    if host.client and host.client.configuration.has_leader:
+        host.client.last_of_block = None
+
+
+def _is_unknown(host):
+    return host.has_foreign_file or host.is_confirmed_down
+
+
+@fault("the host of {} dies", 9, when=lambda _w, host, _r: host.is_on)
+def die(_world, host, _run):
+    host.is_on, host.client = False, None
+
+
+@fault("the host of {} is back", 7, when=lambda _w, host, _r: not host.is_reachable)
+def come_back(world, host, run):
+    boots = not host.is_on
+    host.is_on = host.has_ssh = host.has_network = True
+    if boots:
+        start_from_outside(world, host, run)
+
+
+@fault("the host of {} reboots", 3, when=lambda _w, host, _r: host.is_on)
+def reboot(world, host, run):
+    host.client = None
+    start_from_outside(world, host, run)
+
+
+@fault("the process of {} crashes", 2, when=lambda _w, host, _r: host.client)
+def crash(_world, host, _run):
+    host.client = None
+
+
+@fault("each start of {} fails from now on, of a cause of its own", 4, when=lambda _w, host, _r: not host.defect)
+def break_start(_world, host, _run):
+    host.defect = ("OutOfMemoryError", "NoClassDefFoundError", "KeyStoreException")[host.number % 3]
+
+
+@fault("each start on TimeLock fails in this run", 3, INSIDE)
+def break_new_file(world, _host, _run):
+    world.works_only_on = (None, world.source)
+
+
+@fault("the disk of {} is full", 2, when=lambda _w, host, _r: not host.has_full_disk)
+def fill_disk(_world, host, _run):
+    host.has_full_disk = True
+
+
+@fault("{} is repaired", 5, when=lambda _w, host, _r: host.defect or host.has_full_disk)
+def repair(_world, host, _run):
+    host.defect, host.has_full_disk = None, False
+
+
+def _build(world, name, number, content):
+    host = Host(name, number)
+    world.hosts.append(host)
+    world.hosts.sort(key=lambda one: one.number)
+    deploy(world, host, content, None)
+
+
+def _new_name(world):
+    world.pids += 1
+    return f"{SERVICE}-{world.pids}"
+
+
+def _is_listed(_world, host, _run):
+    return host.is_listed
+
+
+def _has_seat(world, host, _run):
+    return host.is_listed and host.number <= world.size
+
+
+@fault("the host of {} is rebuilt, with the right file", 2, BETWEEN, _has_seat)
+def rebuild(world, host, _run):
+    content = right_file(world, host)
+    destroy(world, host, None)
+    _build(world, host.name, host.number, content)
+
+
+@fault("the host of {} is replaced by one with another name, from the old image", 3, BETWEEN, _has_seat)
+def replace(world, host, _run):
+    destroy(world, host, None)
+    _build(world, _new_name(world), host.number, world.embedded_file(host))
+
+
+@fault("a further node is added", 1, BETWEEN, lambda world, *_: world.source and len(world.hosts) == world.size == 3)
+def add(world, _host, _run):
+    _build(world, _new_name(world), max(host.number for host in world.hosts) + 1, right_file(world, world.hosts[0]))
+
+
+@fault("{} gets another name in the inventory", 2, BETWEEN, _is_listed)
+def rename(world, host, _run):
+    host.name, host.former_names = _new_name(world), host.names
+
+
+def _may_leave(world, host, _run):
+    return host.is_listed and len(world.listed) > 2
+
+
+@fault("{} is left out of the inventory", 4, BETWEEN, _may_leave)
+def drop(_world, host, _run):
+    host.is_listed = False
+
+
+@fault("the host of {} dies, and is left out of the inventory", 5, BETWEEN, _may_leave)
+def die_and_drop(world, host, run):
+    die(world, host, run)
+    drop(world, host, run)
+
+
+@fault("the host of {} is destroyed, and left out of the inventory", 4, BETWEEN, _may_leave)
+def destroy(world, host, run):
+    die(world, host, run)
+    world.hosts.remove(host)
+    world.destroyed += host.names
+
+
+@fault("{} is in the inventory again", 3, BETWEEN, lambda _w, host, _r: not host.is_listed)
+def list_again(_world, host, _run):
+    host.is_listed = True
+
+
+# People, and their tools.
+
+_BY_HAND = re.compile(r"By hand, and only if (.*):\n#   mv (\S+) \S+ && rm (\S+)", re.DOTALL)
+
+
+def _may_be_released(world, host, _run):
+    """Return whether each condition is true that the held file names."""
+    offer = host.is_on and _BY_HAND.search(host.content.decode())
+    if not offer or offer[3] not in host.files:
+        return False
+    kept, document = parse(host.files[offer[2]][0]), world.record.document
+    namespaces = [own.namespace for other in world.hosts if (own := parse(other.content))]
+    conditions = {
+        "is still active": world.store != INVALIDATED,
+        "is still invalidated": world.store == INVALIDATED,
+        "may migrate itself": not document.get("own_migration"),
+        "calls the service wrong": not (world.stray.client or any(namespaces)),
+        "could not be looked at": all(other.is_reachable and other.is_listed for other in world.hosts),
+        "is not for TimeLock": not kept.namespace,
+        "no run is unfinished": not is_unfinished(world),
+        "the namespace of the other nodes": kept.namespace == world.source,
+        "has its new namespace yet": is_unfinished(world) and document.get("rename_to") not in namespaces,
+    }
+    return all(is_true for words, is_true in conditions.items() if words in offer[1])
+
+
+@fault("{} is released by hand as its held file allows, and idles", 10, BETWEEN, _may_be_released)
+def release(world, host, run):
+    _condition, kept, marker = _BY_HAND.search(host.content.decode()).groups()
+    world.write(host, CONFIG, host.files.pop(kept)[0])
+    del host.files[marker]
+    start_from_outside(world, host, run, is_idle=True)
+
+
+def _takes_file(world, host, _run):
+    return host.is_on and not host.has_full_disk and host.number <= world.size
+
+
+@fault("the embedded file is deployed to {} again", 2, when=_takes_file)
+def deploy_embedded(world, host, run):
+    deploy(world, host, world.embedded_file(host), run)
+
+
+@fault(
+    "the file for TimeLock is deployed to {} again", 12, BETWEEN,
+    lambda world, host, run: world.is_rolled_back and world.last_for_timelock and _takes_file(world, host, run),
+)  # fmt: skip
+def deploy_for_timelock(world, host, run):
+    deploy(world, host, world.last_for_timelock, run)
+
+
+def _is_down_for_a_run(world, _host, run):
+    """Return whether all nodes are held and down, and a run will look at the store before any starts."""
+    are_held = not any(host.client or parse(host.content) for host in world.hosts) and not world.late
+    is_in_time = run is None or run.step in ("read", "fast_forward", "try_hold") or run.module == "timestamp_invalidate"
+    return are_held and is_in_time and world.store != INVALIDATED and not world.stray.client
+
+
+@fault("a job starts from a copy of the old file without the leader block, and stays", 12, when=_is_down_for_a_run)
+def start_stray(world, _host, _run):
+    world.write(world.stray, CONFIG, world.embedded_file(world.stray))
+    world.start(world.stray)
+
+
+@fault("that job ends", 5, when=lambda world, *_: world.stray.client)
+def stop_stray(world, _host, _run):
+    world.stray.client = None
+
+
+# What the operator does on advice. None of it is drawn.
+
+
+@fault("{} is started by hand", 0, BETWEEN, lambda _w, host, _r: not (host.client or host.defect))
+def start(world, host, _run):
+    host.is_confirmed_down = False
+    world.start(host)
+
+
+def _marker_of(host):
+    return next((path for path in host.files if path.endswith("-held")), None)
+
+
+@fault("{} is given its kept file back", 0, BETWEEN, lambda _w, host, _r: _marker_of(host))
+def give_kept_file(world, host, _run):
+    kept = json.loads(host.files[_marker_of(host)][0])["kept"]
+    host.client = None
+    world.write(host, CONFIG, host.files[kept][0])
+
+
+@fault("{} is given the right file, and not started", 0, BETWEEN, lambda _w, host, _r: not host.has_full_disk)
+def give_right_file(world, host, _run):
+    host.files.pop(_marker_of(host), None)
+    world.write(host, CONFIG, right_file(world, host))
+    host.client, host.has_foreign_file = None, True
+
+
+@fault("{} is given the old login", 0, BETWEEN)
+def give_old_login(world, host, _run):
+    world.write(host, CONFIG, host.content.replace(NEW_LOGIN.encode(), OLD_LOGIN.encode()))

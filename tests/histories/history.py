@@ -1,0 +1,64 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A history as data, and as a person would tell it."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from .faults import FAULTS
+
+
+class Event(NamedTuple):
+    """A fault of FAULTS, on the ``host`` with that name. Inside a run it comes before that ``call`` of the ``step``."""
+
+    fault: str
+    host: str | None = None
+    step: str | None = None
+    call: int = 0
+
+    def tell(self):
+        words = FAULTS[self.fault].words.format(self.host)
+        if self.step:
+            return f"At {f'call {self.call + 1}' if self.call else 'the beginning'} of the step {self.step}, {words}."
+        return f"{words}." if words.startswith(self.host or "/") else f"{words[0].upper()}{words[1:]}."
+
+
+class Command(NamedTuple):
+    """What the operator types: a playbook with its options. ``events`` happen while it runs."""
+
+    text: str
+    events: tuple[Event, ...] = ()
+
+
+class History(NamedTuple):
+    """``entries`` are events and commands. ``options`` name entries of OPTIONS, which stand in the inventory."""
+
+    entries: tuple[Event | Command, ...]
+    nodes: int = 3
+    options: tuple[str, ...] = ()
+
+    def shorter(self):
+        """Yield each history that lacks one thing of this one."""
+        for at, entry in reversed(list(enumerate(self.entries))):
+            before, after = self.entries[:at], self.entries[at + 1 :]
+            yield self._replace(entries=(*before, *after))
+            for events in _without_one(entry.events) if isinstance(entry, Command) else ():
+                yield self._replace(entries=(*before, entry._replace(events=events), *after))
+        yield from (self._replace(options=options) for options in _without_one(self.options))
+
+
+OPTIONS = {
+    "a fence": {
+        "atlasdb_kvs_new_login": {"username": "orders_new", "password": "of-the-simulator"},
+        "atlasdb_kvs_overrides": {"user": "administrator", "password": "of-the-simulator"},
+    },
+    "the client's own migration": {"timelock_migration": "automated"},
+    "starts all together": {"timelock_start_together": True},
+    "no rollback after a failed start": {"timelock_reverse_on_failure": False},
+}
+
+
+def _without_one(entries):
+    return [(*entries[:at], *entries[at + 1 :]) for at in range(len(entries))]

@@ -1,0 +1,202 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the product's node modules find on a simulated host: its disk, its processes and its service manager."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import errno
+import functools
+import json
+from types import SimpleNamespace
+
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info, offline, online, staging
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands import kept_environment, launch
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.cause import Explanation
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files import disk, hold
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.names import Beside
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.interface import Manager, State
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.procfs import Process
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service import Service
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import node_offline, node_online, node_stage
+
+from .servers import ENDPOINT
+from .world import CONFIG, SERVERS, SERVICE
+
+PORT = 8080
+_TIMELOCK = SERVERS[0].removeprefix("https://")
+_OWNERSHIP = disk.Ownership(0o600, 0, 0)
+_SERVICE = Service(SERVICE, "systemd", SERVICE, [], [], "", [PORT], "http://localhost/health", 4, 8, False, {}, "", [])
+_ENDED_WELL = SimpleNamespace(status=0)
+_loads = functools.lru_cache(maxsize=256)(json.loads)
+
+
+class PowerCut(BaseException):
+    """The host has lost its power in the middle of a module."""
+
+
+class _Beside(Beside):
+    _prefix = Beside(CONFIG)._prefix
+
+
+def _nothing(*_arguments):
+    return None
+
+
+def _none_of(*_arguments):
+    return []
+
+
+class Machine(Manager):
+    """The ``host`` on which a module runs now. It stands for that node's manager, probe and table of processes."""
+
+    start, stop = ["start"], ["stop"]
+    doubt = stranger = user = staticmethod(_nothing)
+    port_holders = lost_ports = connected_others = objections = suspended = staticmethod(_none_of)
+
+    def __init__(self):
+        self.world = self.host = self.renames_until_power_cut = None
+
+    def replacements(self):
+        """Return each name by which the node modules reach the operating system, with what stands in for it."""
+        node = Node(_Beside(CONFIG), None, _SERVICE, self, self, self, {})
+        cause = SimpleNamespace(see=_nothing, leave_out=_nothing, logs=SimpleNamespace(mark=_nothing, marks={}))
+        cause.tell = lambda *_arguments, **_named: Explanation(self.host.log, "", False, "", False)
+        jars = {"atlasdb_version": None, "missing_files": [], "unreadable_files": []}
+        of_disk = ("read", "read_json", "write_json", "changed_at", "prepare", "move", "discard")
+        return [
+            (Node, "from_parameters", lambda _parameters: node),
+            *((disk, name, getattr(self, name)) for name in of_disk),
+            (disk.Ownership, "of", lambda _path: _OWNERSHIP),
+            *((module, "require_plain", _nothing) for module in (hold, staging)),
+            *(
+                (module, "moved_link", lambda *_arguments, **_named: None)
+                for module in (info, node_offline, node_online)
+            ),
+            *(
+                (module, "locked", lambda *_: contextlib.nullcontext())
+                for module in (node_offline, node_online, node_stage)
+            ),
+            *((kept_environment, name, _nothing) for name in ("keep", "take_off_disk", "without_secrets", "is_own")),
+            *((launch, name, _nothing) for name in ("launch_for_stop", "launch_for_start", "wants_root")),
+            *((module, "Command", self.run_command) for module in (offline, online)),
+            *((module, "Cause", lambda *_: cause) for module in (info, online)),
+            (offline, "_signal", lambda _node, processes, _signal: list(processes) and self.run_command(self.stop)),
+            (online, "Watch", lambda _node: SimpleNamespace(rewritten=_none_of, note=_nothing)),
+            (online, "is_wanted", _nothing),
+            (online, "resolve_for", lambda _node, _look, endpoints: set(endpoints)),
+            (info, "_file", self.describe_file),
+            (info, "_which_file", lambda *_: str(self.host.number)),
+            (info, "java_options", lambda *_: {}),
+            (info, "named_instead", _none_of),
+            (info, "predict_stop", lambda *_: self.after_stop()),
+            (info, "restarts_of", lambda *_: (0, None)),
+            (info, "jars_and_stores", lambda *_: jars),
+        ]
+
+    # The disk.
+
+    def read(self, path):
+        file = self.host.files.get(path)
+        return file and file[0]
+
+    def read_json(self, path, _keys):
+        file = self.host.files.get(path)
+        return file and dict(_loads(file[0]))
+
+    def write_json(self, path, value):
+        disk.write(path, json.dumps(value).encode(), _OWNERSHIP)
+
+    def changed_at(self, path):
+        return self.host.files[path][1]
+
+    def prepare(self, path, data, _ownership):
+        if self.host.has_full_disk:
+            raise disk.not_writable(path, OSError(errno.ENOSPC, "No space left on device"))
+        self.world.write(self.host, path, data)
+
+    def move(self, source, target):
+        self.world.write(self.host, target, self.host.files.pop(source)[0])
+        self.host.has_foreign_file &= target != CONFIG
+        if self.renames_until_power_cut:
+            self.renames_until_power_cut -= 1
+            if not self.renames_until_power_cut:
+                raise PowerCut
+
+    def discard(self, path):
+        return self.host.files.pop(path, None) is not None
+
+    def describe_file(self, _beside):
+        content, is_full = self.host.content, self.host.has_full_disk
+        return {
+            "path": CONFIG, "exists": True, "error": None, "content_b64": base64.b64encode(content).decode(),
+            "sha256": disk.sha256(content), "is_symlink": False, "is_mount": False,
+            "writable": {"ok": not is_full, "detail": "The disk is full." * is_full, "do": disk.FREE_SPACE},
+        }  # fmt: skip
+
+    # The manager.
+
+    def run_command(self, command, *_how):
+        if command == self.start:
+            self.host.is_confirmed_down = False
+            self.world.start(self.host)
+        else:
+            self.host.client = None
+        launched = SimpleNamespace(scope=None)
+        return SimpleNamespace(poll=lambda _: _ENDED_WELL, kill=_nothing, leave=_nothing, printed=str, launch=launched)
+
+    # The processes.
+
+    def boot_id(self):
+        return "boot"
+
+    def ticks_at(self, moment):
+        return int(moment * 100)
+
+    def now(self):
+        return self.ticks_at(self.world.now)
+
+    def look(self, _remembered):
+        client = self.host.client
+        processes = [Process(client.pid, 1, self.ticks_at(client.started))] if client else []
+        pids = [client.pid] if client else []
+        state = State("active" if client else "inactive", set(pids), set(), bool(client), False)
+        return SimpleNamespace(
+            client=client, processes=processes, pids=pids, running=bool(client), main=client and client.pid, state=state,
+            ports=[PORT], listening=[PORT] * len(pids),
+        )  # fmt: skip
+
+    def proved(self, look, _planned=None):
+        return look.processes
+
+    def of_before(self, processes, remembered):
+        return [process for process in processes if process.pid in [one["pid"] for one in remembered["pids"]]]
+
+    def is_restarted(self, look, remembered):
+        return look.running and not self.of_before(look.processes, remembered)
+
+    def started_at(self, look):
+        return look.client and look.client.started
+
+    def is_older(self, look, moment):
+        return look.running and look.client.started < moment
+
+    def health(self, look):
+        serves = self.world.serves(self.host)
+        status = 200 if serves else 503 if look.running else None
+        return {"ok": serves, "status": status, "detail": f"the health URL answers {status or 'nothing'}"}
+
+    def describe(self, look, _planned=None):
+        remotes = [ENDPOINT] if self.host in self.world.connected else []
+        remotes += [_TIMELOCK] if look.running and look.client.configuration.namespace else []
+        return {
+            "pids": [{"pid": process.pid, "start": process.start} for process in look.processes],
+            "sockets": [{"local": f"127.0.1.{self.host.number}:{look.main}", "remote": remote} for remote in remotes],
+            "listening": look.listening, "listening_own": look.listening, "listening_anywhere": look.running,
+            "connected": remotes,
+        }  # fmt: skip
+
+    sight = describe

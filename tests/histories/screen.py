@@ -1,0 +1,110 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the operator sees at the end of a run, and the oracle that compares its words with the world."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from ansible_collections.atlasdb.timelock.plugins.filter import fleet
+
+from .world import INVALIDATED, SERVICE, Violation, parse
+
+_COMMAND = re.compile(r"^(?:orders: |  )(.*), type:\s+(.*)$", re.MULTILINE)
+
+
+class Offer(NamedTuple):
+    """A printed ``command``, and the words before it."""
+
+    purpose: str
+    command: str
+
+    @property
+    def is_a_run(self):
+        return ".yml" in self.command and self.command != "status.yml"
+
+    @property
+    def needs_a_fix(self):
+        return "that is fixed" in self.purpose
+
+
+class Screen(NamedTuple):
+    """``refused`` has the codes with which the plan has refused the run. ``nodes`` are those of the plan."""
+
+    text: str = ""
+    refused: tuple[str, ...] = ()
+    nodes: Sequence[str] = ()
+
+    @classmethod
+    def of(cls, run, playbook):
+        plan = run.hostvars["localhost"]["timelock_plan"]
+        if playbook == "status.yml":
+            return cls("\n".join(fleet.fleet_status(plan)["lines"]), (), plan["services"][SERVICE]["nodes"])
+        verdict = run.hostvars[run.nodes[0]].get("timelock_verdict") or run.reported_verdict
+        refused = tuple(refusal["code"] for refusal in plan["services"][SERVICE]["refusals"])
+        return cls("\n".join(verdict["last_screen"] or verdict["lines"]), refused, plan["services"][SERVICE]["nodes"])
+
+    @property
+    def offers(self):
+        return [Offer(*found) for found in _COMMAND.findall(self.text)]
+
+
+def _namespace_of(host):
+    return host.client and host.client.configuration.namespace
+
+
+def _is_true_of_node(words, world, host):
+    is_held, serves = parse(host.content) is None, world.serves(host)
+    return {
+        "could not be read": not host.is_reachable,
+        "serving": serves and not _namespace_of(host),
+        "serving on TimeLock": serves and _namespace_of(host),
+        "down": not host.client,
+        "down, and kept from starting": is_held and not host.client,
+        "running, and kept from starting again": is_held and host.client,
+        "running, but not serving": host.client and not serves,
+        "starting": host.client and not serves,
+        "configuration rewritten by somebody else, and down": not is_held and not host.client,
+        "configuration rewritten by somebody else, and started": not is_held and host.client,
+    }[words.partition(" since ")[0]]
+
+
+def check_words(screen, world, was_touched):
+    """Raise Violation if the ``screen`` says something about the service that is not so."""
+    nodes = [host for host in world.listed if not host.is_confirmed_down or host.name in screen.nodes]
+    serving = [host for host in nodes if host.is_reachable and world.serves(host)]
+    are_up, on_timelock = serving == nodes, [host for host in serving if _namespace_of(host)]
+    is_migrated = world.store == INVALIDATED and on_timelock == serving
+    is_embedded = world.store != INVALIDATED and not on_timelock
+    claims = {
+        r"^orders is up\.": are_up,
+        r"is down\. (It|The plan)": not any(map(world.serves, nodes)),
+        rf"is up on (?!{len(serving)} of)": False,
+        r"^orders: (migrated|renamed|started|given the list)": is_migrated,
+        r"^orders: (reversed|rehearsed)": is_embedded,
+        r"^orders: (migrated|renamed|started|given the list|reversed|rehearsed|put back)(?!, and is|, before)": are_up,
+        rf"^orders: renamed.* -> (?!{world.source}\b)": False,
+        r"Its store is migrated|Its namespace is renamed": is_migrated,
+        r"Its store is rolled back|the run has rolled it back": is_embedded,
+        r"[Tt]he store is invalidated[.,]": world.store == INVALIDATED,
+        r"nothing was touched": not was_touched,
+        r"failed in the same way": len({host.log for host in nodes if host.log})
+        < sum(bool(host.log) for host in nodes),
+        r"A second timestamp service is live": world.stray.files,
+        # Neither store nor TimeLock ever loses anything here.
+        r"timelock-behind|reverse-timelock-lost|bound-contradicted|bound-below-record|timestamps-went-back|kvs-identity": False,
+    }
+    for pattern, is_true in claims.items():
+        if not is_true and (found := re.search(pattern, screen.text, re.MULTILINE)):
+            raise Violation(f"the screen says what is not so: {found[0]}")
+    for line in re.findall(
+        r"^(?:  Nodes|orders): ((?:orders-\d+(?:, )?)+: (?:could|serv|down|runn|start|conf).*)\.$",
+        screen.text,
+        re.MULTILINE,
+    ):
+        for names, _colon, words in (part.partition(": ") for part in line.split("; ")):
+            if not all(_is_true_of_node(words, world, world.host(name)) for name in names.split(", ")):
+                raise Violation(f"the screen says of a node what is not so: {words}")

@@ -1,0 +1,136 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Draws histories by their seeds, and shrinks one that fails."""
+
+from __future__ import annotations
+
+import pickle
+import random
+from typing import NamedTuple
+
+from . import faults
+from .faults import FAULTS
+from .history import OPTIONS, Event, History
+from .simulation import Simulation
+from .world import INVALIDATED, Violation
+
+RUNS = (1, 2, 2, 2, 3, 3, 3, 3, 4, 4, 5, 6, 8)
+_RENAMES = [f"rename_namespace.yml -e timelock_rename_to={name}" for name in ("sales", "shop", "orders")]
+_OF_EMBEDDED = [*["migrate.yml"] * 8, "rehearse.yml", "rehearse.yml -e timelock_rehearse_rolling=true"]
+_OF_MIGRATED = [*["reverse.yml"] * 4, *_RENAMES[:2] * 2, "server_list.yml"]
+_OF_UNFINISHED = ["resume.yml", "abort.yml"]
+_ANYTHING = sorted({*_OF_EMBEDDED, *_OF_MIGRATED, *_OF_UNFINISHED, *_RENAMES, "repair.yml", "status.yml"})
+
+
+class Finding(NamedTuple):
+    """A ``history`` that ends in a violation of this ``kind``, and its ``story``."""
+
+    kind: str
+    history: History
+    story: str
+
+
+def _judge(simulation, act):
+    try:
+        act()
+        simulation.recover()
+    except Violation as violation:
+        screen = [f"  | {line}" for line in simulation.screen.text.splitlines()]
+        story = [*simulation.story, *screen, f"Wrong: {violation.kind}. {violation.detail}"]
+        return Finding(violation.kind, simulation.history, "\n".join(story))
+    return None
+
+
+def replay(history):
+    """Return the Finding of a given ``history``; None if nothing goes wrong."""
+    simulation = Simulation(history)
+    return _judge(simulation, lambda: simulation.replay(history.entries))
+
+
+def shrink(finding):
+    """Return a finding of the same kind whose history has nothing that can be left out."""
+    for history in finding.history.shorter():
+        if (shorter := replay(history)) and shorter.kind == finding.kind:
+            return shrink(shorter)
+    return finding
+
+
+class Draw:
+    """The history of a seed. It is drawn while it happens, since the operator reacts to what is printed.
+
+    Each seed has only some of the faults, so that rare ones meet each other. ``migrated`` is a cache, which the draws
+    for one state of the code share.
+    """
+
+    def __init__(self, seed, migrated):
+        self._migrated = migrated
+        self._random = chance = random.Random(seed)
+        self._faults = [name for name in FAULTS if FAULTS[name].weight and (chance.random() < 0.6 or name == "kill")]
+        options = tuple(option for option in OPTIONS if chance.random() < 0.12)
+        self.simulation = Simulation(History((), 1 if chance.random() < 0.1 else 3, options))
+
+    def judge(self):
+        """Return the Finding of this history; None if nothing goes wrong."""
+        return _judge(self.simulation, self._act)
+
+    def _act(self):
+        chance, simulation, runs = self._random, self.simulation, self._random.choice(RUNS)
+        if runs < max(RUNS) and chance.random() < 0.5:
+            self._migrate()
+        self._between(chance.choice((0, 0, 0, 1)))
+        for _run in range(runs):
+            command = self._command()
+            simulation.type(command, self._inside())
+            if simulation.screen.refused and chance.random() < 0.2:
+                simulation.type(command)
+            self._between(chance.choice((0, 0, 1, 1, 2)))
+
+    def _migrate(self):
+        """Begin with a migration without faults. It is the same for many seeds, and so is run once."""
+        simulation, shape = self.simulation, self.simulation.history
+        if shape not in self._migrated:
+            simulation.type("migrate.yml")
+            self._migrated[shape] = pickle.dumps(vars(simulation))
+        vars(simulation).update(pickle.loads(self._migrated[shape]))
+
+    def _command(self):
+        chance, world = self._random, self.simulation.world
+        printed = [offer.command for offer in self.simulation.screen.offers if offer.is_a_run]
+        if printed and chance.random() < 0.6:
+            return chance.choice(printed)
+        usual = _OF_MIGRATED if world.store == INVALIDATED else _OF_EMBEDDED
+        command = chance.choice(
+            _ANYTHING if chance.random() < 0.1 else _OF_UNFINISHED if faults.is_unfinished(world) else usual
+        )
+        down = [*world.destroyed, *(host.name for host in world.hosts if not host.is_on)]
+        return f"{command} -e timelock_confirmed_down={','.join(down)}" if down and chance.random() < 0.4 else command
+
+    def _event(self, run=None, call=0):
+        chance, simulation = self._random, self.simulation
+        for name in chance.choices(self._faults, [FAULTS[name].weight for name in self._faults], k=20):
+            hosts = [host.name for host in simulation.world.hosts] if FAULTS[name].needs_host else [None]
+            events = [Event(name, host, run and run.step, call) for host in hosts]
+            if possible := [event for event in events if simulation.is_possible(event, run)]:
+                return [chance.choice(possible)]
+        return []
+
+    def _between(self, count):
+        for _event in range(count):
+            for event in self._event():
+                self.simulation.happen(event)
+
+    def _inside(self):
+        """Return what gives the events of a run. Each is due at a call of its so-many-th step, or as soon after."""
+        chance, steps = self._random, {}
+        calls = (0, 0, 0, 0, 1, 1, 2, 2, 3, 4, 5, 6, 8)
+        due = sorted(
+            (chance.randrange(9), chance.choice(calls)) for _fault in range(chance.choice((0, 1, 1, 1, 2, 2, 3)))
+        )
+
+        def events_at(run, call):
+            while due and due[0] <= (steps.setdefault(run.step, len(steps)), call):
+                del due[0]
+                yield from self._event(run, call)
+
+        return events_at

@@ -1,0 +1,157 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The world's store and TimeLock, behind the interfaces by which the product reaches the real ones."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+
+from ansible_collections.atlasdb.timelock.plugins.module_utils import bound
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import bound_changes, interface, lock
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import Punch
+
+from .world import CLOSED, INVALIDATED, OPEN
+
+ENDPOINT = "127.0.8.1:5432"
+_IDENTITY = {
+    "type": "postgres", "system_identifier": "7", "timeline": 1, "database": "orders", "database_oid": 1,
+    "schema": "public", "table": "_timestamp", "position": 1,
+}  # fmt: skip
+
+
+class Store(interface.Store):
+    """A store with transactions and a list of sessions, as PostgreSQL is. The rules for a change are the product's."""
+
+    ends_sessions = True
+
+    def __init__(self, world):
+        if not world.store_answers:
+            raise Refusal(interface.STORE_AWAY, "The store does not answer.")
+        self._world = world
+
+    def close(self):
+        pass
+
+    def identity(self):
+        return _IDENTITY
+
+    def read(self):
+        world = self._world
+        if world.store == INVALIDATED:
+            return bound.StoreState(bound.INVALIDATED, backup=world.bound)
+        return bound.StoreState(bound.ACTIVE, bound=world.bound, guarded=world.store == CLOSED)
+
+    def corroboration(self):
+        return [{"source": interface.PUNCH_TABLE, "number": self._world.punches[0][1]}]
+
+    def punches(self, times):
+        return [next((Punch(*punch) for punch in self._world.punches if punch[0] <= until), None) for until in times]
+
+    def punch_rows(self, until):
+        return [Punch(*punch) for punch in self._world.punches if punch[0] <= until]
+
+    def missing_rights(self):
+        return []
+
+    def missing_use(self, old, looker):
+        return []
+
+    def try_changes(self, trial):
+        return None
+
+    def sessions(self):
+        return [
+            {
+                "user": host.client.configuration.login, "application": "PostgreSQL JDBC Driver", "pid": host.client.pid,
+                "address": f"127.0.1.{host.number}", "port": host.client.pid, "since": "2027-01-15T08:00:00Z",
+                "seconds": self._world.now - host.client.started,
+            }
+            for host in self._world.connected
+        ]  # fmt: skip
+
+    def session_view(self):
+        server = {"address": ENDPOINT.partition(":")[0], "entries": [ENDPOINT], "straight": [ENDPOINT], "locks": []}
+        return {"complete": True, "server": server}
+
+    def _change(self, guard, state, number):
+        lock.require_guard(self.record(), guard)
+        before = self.read()
+        self._world.store, self._world.bound = state, number
+        return interface.Change(self.read() != before, before, self.read())
+
+    def invalidate(self, expected_bound, guard):
+        if self._world.bound != expected_bound:
+            raise bound_changes.another_number(self._world.bound, expected_bound)
+        return self._change(guard, INVALIDATED, expected_bound)
+
+    def restore(self, at_least, guard, raise_only=False, guarded=False):
+        before = self.read()
+        bound_changes.require_restorable(before, raise_only, guarded)
+        state = CLOSED if guarded or before.guarded else OPEN
+        return self._change(guard, state, bound_changes.next_bound(before, at_least, self.record()))
+
+    def open_up(self, guard):
+        bound_changes.require_openable(self.read())
+        return self._change(guard, OPEN, self._world.bound)
+
+    def record(self):
+        return self._world.record
+
+    def _write(self, record):
+        self._world.record = replace(record, document=json.loads(json.dumps(record.document)))
+        return self.record()
+
+    def take_lock(self, holder, service, take_over, above=0, planned=None, claim=None):
+        if not lock.must_take(self.record(), service, holder["run_id"], take_over, planned):
+            return self.record()
+        return self._write(lock.taken(self.record(), holder, above, claim))
+
+    def note(self, guard, changes, release):
+        if release and lock.is_released_by(self.record(), guard):
+            return self.record()
+        lock.require_guard(self.record(), guard)
+        return self._write(lock.noted(self.record(), guard, changes, release))
+
+    def login(self, login):
+        return interface.LoginState(self._world.old_login_works, not self._world.old_login_works, False, [], [])
+
+    def put_login(self, login, enabled, guard):
+        lock.require_guard(self.record(), guard)
+        if enabled:
+            bound_changes.require_openable(self.read())
+        before, self._world.old_login_works = self._world.old_login_works, enabled
+        return interface.LoginChange(before, enabled, [])
+
+
+class TimeLock:
+    """The client of the world's TimeLock. Asking for a namespace creates it."""
+
+    quorum, requests = 2, 1
+
+    def __init__(self, world, urls):
+        if not world.timelock_answers:
+            raise Refusal("timelock-unreachable", "No server of TimeLock answers.")
+        self._world, self.urls, self.leader = world, urls, urls[world.timelock_leader]
+
+    def nodes(self):
+        return [
+            {"url": url, "code": None, "reachable": True, "is_leader": url == self.leader, "clock_ahead": 0}
+            for url in self.urls
+        ]
+
+    def namespaces(self):
+        return list(self._world.namespaces)
+
+    def ping(self, namespace):
+        self._world.namespaces.setdefault(namespace, 0)
+        return {"leader": self.leader, "answers": [{"url": url, "leader": self.leader} for url in self.urls]}
+
+    def fresh_timestamp(self, namespace):
+        self._world.namespaces[namespace] += 1
+        return self._world.namespaces[namespace]
+
+    def fast_forward(self, namespace, timestamp):
+        self._world.namespaces[namespace] = max(self._world.namespaces[namespace], timestamp)

@@ -1,0 +1,205 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Lets a history happen, and has the operator bring the service up after it."""
+
+from __future__ import annotations
+
+import collections
+import re
+import shlex
+import traceback
+
+from . import faults
+from .controller import Killed, Run
+from .faults import FAULTS
+from .history import OPTIONS, Command, Event
+from .screen import Screen, check_words
+from .world import INVALIDATED, SERVERS, Violation, World, parse
+
+PRINTED_COMMANDS = 2
+_FOURTH_SERVER = "https://127.0.9.4:8421"
+
+
+def _variables_in(text):
+    words = shlex.split(text)
+    return dict(word.split("=", 1) for option, word in zip(words, words[1:], strict=False) if option == "-e")
+
+
+class Simulation:
+    """A world, with the ``history`` that it has had so far, and the ``story`` of that in sentences."""
+
+    def __init__(self, history):
+        self.world, self.history = World(history.nodes), history._replace(entries=())
+        self._variables = {name: value for option in history.options for name, value in OPTIONS[option].items()}
+        shape = "three nodes" if history.nodes == 3 else "one node"
+        self.story = [f"The service has {', and '.join([shape, *history.options])}."]
+        self.screen, self._typed, self._is_as_shown = Screen(), None, False
+
+    def replay(self, entries):
+        """Let the ``entries`` of a history happen. One that is not possible any more is left out."""
+        for entry in entries:
+            if isinstance(entry, Event):
+                self.happen(entry)
+            else:
+                self.type(entry.text, lambda run, call, events=entry.events: [
+                    event for event in events if (event.step, event.call) == (run.step, call)
+                ])  # fmt: skip
+
+    def is_possible(self, event, run):
+        fault, host = FAULTS[event.fault], self.world.host(event.host)
+        return bool(run) in fault.times and fault.needs_host == bool(host) and fault.is_possible(self.world, host, run)
+
+    def happen(self, event, run=None):
+        """Let the ``event`` happen if it is possible, inside ``run`` or between two runs."""
+        if not self.is_possible(event, run):
+            return
+        entries = self.history.entries
+        entries = (*entries[:-1], Command(entries[-1].text, (*entries[-1].events, event))) if run else (*entries, event)
+        self.history, self._is_as_shown = self.history._replace(entries=entries), False
+        self.story.append(f"{'  ' * bool(run)}{event.tell()}")
+        FAULTS[event.fault].happen(self.world, self.world.host(event.host), run)
+        self.world.work()
+
+    def _confirmed_in(self, text):
+        names = _variables_in(text).get("timelock_confirmed_down", "").split(",")
+        return [host for host in self.world.hosts if not set(names).isdisjoint(host.names)]
+
+    def is_honest(self, text):
+        """Return whether all that the command ``text`` vouches for is true."""
+        named = _variables_in(text).get("timelock_confirmed_down", "").split(",")
+        is_renamed = lambda host: host.name not in named and host.is_listed and host.is_reachable  # noqa: E731
+        return "timelock_lost" not in text and all(
+            not host.client or is_renamed(host) for host in self._confirmed_in(text)
+        )
+
+    def type(self, text, events_at=lambda _run, _call: ()):
+        """Run the command ``text``. ``events_at`` gives the events before a call of the run's current step."""
+        if not self.is_honest(text):
+            return
+        self.history = self.history._replace(entries=(*self.history.entries, Command(text)))
+        self.story.append(f"The operator types {text}.")
+        shown, was_typed = self.screen if self._is_as_shown else Screen(), self._typed == text
+        world, before = self.world, self._snapshot()
+        world.pass_time(20)
+        for host in self._confirmed_in(text):
+            host.is_confirmed_down = True
+        self.screen, self._typed = Screen(), text
+        try:
+            self.screen = self._run(text, events_at)
+        except Killed:
+            return
+        finally:
+            self._is_as_shown = world.store_answers and world.timelock_answers
+            world.store_answers, world.timelock_answers, world.works_only_on = True, True, ()
+        if self.screen.text and text != "status.yml":
+            self.story.append(f"  It says: {' '.join(self.screen.text.splitlines()[0].split())}")
+        check_words(self.screen, world, was_touched=before != self._snapshot())
+        if self.screen.refused and any(offer.command == text and not offer.needs_a_fix for offer in shown.offers):
+            raise Violation(f"a printed command is refused: {self.screen.refused[0]}")
+        if was_typed and shown.refused and not self.screen.refused:
+            raise Violation(f"a refusal is cured by repeating the command: {shown.refused[0]}")
+
+    def _snapshot(self):
+        return self.world.store, self.world.record, [(host.client, host.content) for host in self.world.hosts]
+
+    def _run(self, text, events_at):
+        world, playbook, calls = self.world, text.split()[0], collections.Counter()
+
+        def before_call(run):
+            if run.step:
+                world.is_rolled_back = False
+                calls[run.step] += 1
+                for event in events_at(run, calls[run.step] - 1):
+                    self.happen(event, run)
+
+        if text == "server_list.yml" and world.store == INVALIDATED and not faults.is_unfinished(world):
+            world.servers = [*SERVERS, _FOURTH_SERVER]
+        run = Run(world, {**self._variables, **_variables_in(text)}, before_call)
+        try:
+            run.play(playbook)
+            screen = Screen.of(run, playbook)
+        except Exception as error:
+            raise Violation(f"the run has crashed: {error!r}", traceback.format_exc()) from error
+        world.is_rolled_back |= screen.text.startswith("orders: reversed, TS")
+        return screen
+
+    def recover(self):
+        """End the faults in two stages, and raise Violation unless printed commands bring up each node that can serve.
+
+        First nothing new happens, but what is lost or broken stays so. Then every host is back and repaired.
+        """
+        history, world = self.history, self.world
+        self.story.append("No further fault happens.")
+        try:
+            while world.late:
+                self.happen(Event("arrive"))
+            self._bring_up()
+            for fault in ("repair", "come_back", "list_again"):
+                for host in world.hosts:
+                    self.happen(Event(fault, host.name))
+            self._bring_up()
+            for host in world.hosts:
+                faults.reboot(world, host, None)
+            world.pass_time(600)
+        finally:
+            self.history = history
+
+    def _missing(self):
+        """Return the nodes that could serve safely, and do not. It takes two of three, and none that runs unseen."""
+        world = self.world
+        sound = [host for host in world.listed if host.is_reachable and not (host.defect or host.has_full_disk)]
+        sound = [host for host in sound if host.number <= world.size or world.store == INVALIDATED]
+        has_quorum = 2 * sum(host.number <= world.size for host in sound) > world.size
+        return [host for host in sound if not world.serves(host)] if has_quorum else []
+
+    def _bring_up(self):
+        typed = []
+        for _look in range(4 * PRINTED_COMMANDS):
+            if not self._missing():
+                return
+            if not (self._is_as_shown and self._typed == "status.yml"):
+                self.world.pass_time(600)
+                self.type("status.yml")
+            offers = [offer for offer in self.screen.offers if offer.is_a_run and self.is_honest(offer.command)]
+            ready = [offer for offer in offers if not offer.needs_a_fix]
+            if not ready and self._follow_advice():
+                continue
+            if not offers or len(typed) == PRINTED_COMMANDS:
+                break
+            typed.append(min((offer.command for offer in ready or offers), key=typed.count))
+            self.type(typed[-1])
+        if missing := self._missing():
+            cause = " ".join(sorted(set(re.findall(r"^orders: ([a-z]+-[a-z-]+): ", self.screen.text, re.MULTILINE))))
+            raise Violation(f"nodes stay down that could serve: {cause}", ", ".join(host.name for host in missing))
+
+    def _follow_advice(self):
+        """Do by hand what the status says, and return whether there was something."""
+        text, told = self.screen.text, len(self.story)
+        if "Stop that client now" in text:
+            self.happen(Event("stop_stray"))
+        for host in (host for host in self.world.listed if host.is_reachable):
+            said = " ".join(line for line in text.splitlines() if re.search(rf"{host.name}\b", line))
+            if remedy := self._remedy(host, said):
+                self.happen(Event(remedy, host.name))
+        return len(self.story) > told
+
+    def _remedy(self, host, said):
+        """Return what the operator does to a node of which the status has ``said`` this.
+
+        A file is mended by hand only where it came from outside, or a run had to leave the node behind.
+        """
+        if "give the node its kept file back" in said:
+            return "give_kept_file"
+        if "Write the former login" in said:
+            return "give_old_login"
+        own, right = parse(host.content), faults.right_file(self.world, host)
+        is_stale = own and (host.has_foreign_file or host.is_confirmed_down) and host.content != right
+        is_blamed = re.search("config-(?!not-writable)|rename-not-migrated", said)
+        if not host.has_full_disk and (
+            (is_stale and is_blamed) or re.search("that the others have|like theirs|the file for TimeLock again", said)
+        ):
+            return "give_right_file"
+        if re.search("Stop (that node|it) now|Stop the service", said) and host.client:
+            return "crash"
+        return "start" if re.search("On the host of|Bring the node into service first", said) else None

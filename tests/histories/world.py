@@ -1,0 +1,235 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The simulated world: a store, TimeLock, hosts, AtlasDB's clients and a clock. It knows nothing of the product.
+
+A client behaves as those of the lab do (lab/node). Every timestamp that one takes is judged at once.
+"""
+
+from __future__ import annotations
+
+import functools
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+import yaml
+
+SERVICE, CONFIG = "orders", "/srv/orders/orders.yml"
+OLD_LOGIN, NEW_LOGIN = "orders", "orders_new"
+SERVERS = [f"https://127.0.9.{number}:8421" for number in (1, 2, 3)]
+OPEN, CLOSED, INVALIDATED = "open", "closed", "invalidated"
+BLOCK, PUNCH_SECONDS = 1_000_000, 60
+_FILE = """\
+atlasdb:
+  namespace: orders
+  keyValueService:
+    type: relational
+    ddl: {type: postgres}
+    connection:
+      type: postgres
+      host: 127.0.8.1
+      port: 5432
+      dbName: orders
+      dbLogin: orders
+      dbPassword: of-the-simulator
+"""
+_LEADER = """\
+  leader:
+    quorumSize: 2
+    leaders: ["http://127.0.1.1:8080", "http://127.0.1.2:8080", "http://127.0.1.3:8080"]
+    localServer: http://127.0.1.{}:8080
+"""
+
+
+class Violation(BaseException):
+    """What must never happen. Its ``kind`` is the same for all histories that show one fault.
+
+    It is no Exception, so that the product cannot take it for a failed step.
+    """
+
+    def __init__(self, kind, detail=""):
+        super().__init__(kind, detail)
+        self.kind, self.detail = kind, detail
+
+
+class Configuration(NamedTuple):
+    """What AtlasDB takes from its file. Without a ``namespace`` of TimeLock, the timestamps are embedded."""
+
+    namespace: str | None
+    has_leader: bool
+    login: str
+
+
+@functools.lru_cache(maxsize=1024)
+def parse(content):
+    """Return the Configuration in a file; None if AtlasDB would reject the file."""
+    if b"\natlasdb:" not in b"\n" + content:
+        return None
+    block = yaml.load(content, yaml.CSafeLoader)["atlasdb"]
+    namespace = block["timelock"].get("client", block["namespace"]) if "timelock" in block else None
+    return Configuration(namespace, "leader" in block, block["keyValueService"]["connection"]["dbLogin"])
+
+
+@dataclass(eq=False)
+class Client:
+    """A process of AtlasDB. An idle one takes a timestamp only once a minute, to write it into the store."""
+
+    configuration: Configuration
+    pid: int
+    started: float
+    is_idle: bool = False
+    punched: float = 0.0
+    last_of_block: int | None = None
+    """The last timestamp that it has issued from its block, while it is the embedded timestamp service."""
+
+
+@dataclass(eq=False)
+class Host:
+    """A machine. ``files`` has each file's content and the time of its last change."""
+
+    name: str
+    number: int
+    files: dict = field(default_factory=dict)
+    client: Client | None = None
+    former_names: tuple = ()
+    is_listed: bool = True
+    is_on: bool = True
+    has_ssh: bool = True
+    has_network: bool = True
+    has_full_disk: bool = False
+    defect: str | None = None
+    """Why each start fails."""
+    log: str = ""
+    has_foreign_file: bool = False
+    """Whether its file has come from outside since a run last changed that."""
+    is_confirmed_down: bool = False
+
+    @property
+    def names(self):
+        return (*self.former_names, self.name)
+
+    @property
+    def content(self):
+        return self.files[CONFIG][0]
+
+    @property
+    def is_reachable(self):
+        return self.is_on and self.has_ssh and self.has_network
+
+
+class World:
+    """One service with embedded timestamps, and all that it depends on."""
+
+    def __init__(self, nodes):
+        self.now, self.size, self.runs, self.pids = 1_800_000_000.0, nodes, 0, 100
+        self.store, self.bound, self.record, self.punches = OPEN, 10_000, None, []
+        self.store_answers = self.timelock_answers = self.old_login_works = True
+        self.namespaces, self.timelock_leader, self.servers = {}, 0, SERVERS
+        self.highest, self.issuer, self.source, self.last_for_timelock = 0, "nobody", None, None
+        self.is_rolled_back, self.late, self.destroyed = False, [], []
+        self.works_only_on = ()
+        """The sources with which a client can start; empty for all."""
+        self.stray = Host("the stray client", 99, is_listed=False)
+        self.hosts = [Host(f"{SERVICE}-{number}", number) for number in range(1, nodes + 1)]
+        for host in self.hosts:
+            self.write(host, CONFIG, self.embedded_file(host))
+            self.start(host)
+        self.pass_time(3600)
+
+    def embedded_file(self, host):
+        """Return the file that ``host`` had before any run. That of the stray client has no leader block."""
+        return (_FILE + (_LEADER.format(host.number) if self.size > 1 and host is not self.stray else "")).encode()
+
+    def host(self, name):
+        return next((host for host in self.hosts if host.name == name), None)
+
+    @property
+    def listed(self):
+        return [host for host in self.hosts if host.is_listed]
+
+    @property
+    def connected(self):
+        """The hosts whose client has a session at the store."""
+        return [
+            host
+            for host in (*self.hosts, self.stray)
+            if host.client
+            and host.has_network
+            and (self.old_login_works or host.client.configuration.login != OLD_LOGIN)
+        ]
+
+    def write(self, host, path, content):
+        self.now += 0.01
+        host.files[path] = (content, self.now)
+
+    def start(self, host, is_idle=False):
+        """Start the client of ``host``. One for TimeLock first migrates its store itself."""
+        if host.client:
+            return
+        configuration = parse(host.content)
+        host.log = host.defect or self._why_start_fails(host, configuration)
+        if host.log:
+            return
+        self.now, self.pids = self.now + 0.1, self.pids + 1
+        if namespace := configuration.namespace:
+            self.store, self.last_for_timelock = INVALIDATED, host.content
+            self.namespaces[namespace] = max(self.namespaces.get(namespace, 0), self.bound)
+        host.client = Client(configuration, self.pids, self.now, is_idle)
+        self.work()
+
+    def _why_start_fails(self, host, configuration):
+        if configuration is None:
+            return "Unrecognized field"
+        if not host.has_network or (configuration.login == OLD_LOGIN and not self.old_login_works):
+            return "Could not connect to the database"
+        if self.works_only_on and configuration.namespace not in self.works_only_on:
+            return "SSLHandshakeException"
+        if configuration.namespace:
+            return "Timestamp table is poisoned" if self.store == CLOSED else ""
+        return "No bound" if self.store == INVALIDATED and not configuration.has_leader else ""
+
+    def _timestamp_service(self, client, connected):
+        """Return the client whose block serves the embedded ``client``, after an election if need be; or None."""
+        voters = [client]
+        if client.configuration.has_leader:
+            voters = [host.client for host in connected if host.client.configuration.has_leader]
+            if len(voters) < 2:
+                client.last_of_block = None
+                return None
+        leader = next((voter for voter in voters if voter.last_of_block is not None), None)
+        if leader is None and self.store != INVALIDATED:
+            leader = voters[0]
+            leader.last_of_block, self.bound = self.bound, self.bound + BLOCK
+        return leader
+
+    def serves(self, host):
+        connected = self.connected
+        if host not in connected:
+            return False
+        return bool(host.client.configuration.namespace or self._timestamp_service(host.client, connected))
+
+    def pass_time(self, seconds):
+        self.now += seconds
+        self.work()
+
+    def work(self):
+        """Let each client that serves take timestamps. Raises Violation if one is not above all earlier ones."""
+        connected = self.connected
+        for host in connected:
+            client = host.client
+            punches, namespace = self.now - client.punched >= PUNCH_SECONDS, client.configuration.namespace
+            if client.is_idle and not punches:
+                continue
+            if namespace:
+                taken = self.namespaces[namespace] = self.namespaces[namespace] + 1
+            elif leader := self._timestamp_service(client, connected):
+                taken = leader.last_of_block = leader.last_of_block + 1
+            else:
+                continue
+            if taken <= self.highest:
+                detail = f"{host.name} got {taken} from {namespace or 'the store'}, after {self.issuer} had got"
+                raise Violation("a timestamp went back", f"{detail} {self.highest} from {self.source or 'the store'}")
+            self.highest, self.issuer, self.source = taken, host.name, namespace
+            if punches:
+                client.punched = self.now
+                self.punches = [(int(self.now * 1000), taken), *self.punches[:5]]
