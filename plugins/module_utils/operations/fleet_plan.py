@@ -22,6 +22,7 @@ from ..planning.course import MIGRATE, NEW_LIST, RENAME, REVERSE, ROLLING, WHOLE
 from ..planning.fleet import Settings, choice_of, plan_fleet
 from ..planning.nodes import Node
 from ..planning.punches import read_punches
+from ..planning.service_plan import ServicePlan
 from ..planning.sessions.route import Asked, follow_nodes_to_store
 from ..planning.sessions.spare_poolers import Fleet, SparePoolers
 from ..planning.store_look import FenceLook, StoreLook
@@ -38,6 +39,7 @@ from ..stores.opening import open_store, trust_in
 from ..timelock.cluster import clocks_ahead, open_timelock, probe_cluster
 from ..timelock.exchange import require_requests
 from .kvs_sessions_info import HOST_LOOKS, IGNORE_SESSIONS, KNOWN_CLIENTS
+from .shortfalls import discount_own_timestamps, record_shortfalls
 from .timestamp_info import describe_store
 
 _AGAINST = ("fence-unsupported", "fence-denied")
@@ -116,7 +118,7 @@ ARGUMENT_SPEC = {
 
 @operation(ARGUMENT_SPEC)
 def fleet_plan(caller: Caller, **params: Any) -> Result:
-    """The plan of all services at once; see the module's RETURN. Writes nothing, and creates nothing."""
+    """The plan of all services at once; see the module's RETURN. Creates nothing, and writes only shortfalls."""
     # Not one of TimeLock's refusals: a TimeLock that nobody could ask must not pass for a lost one.
     require_requests()
     named = params["stores"]
@@ -125,8 +127,10 @@ def fleet_plan(caller: Caller, **params: Any) -> Result:
     with ThreadPoolExecutor(STORES_AT_ONCE) as pool:
         views = pool.map(lambda store: _await_store(store, params, timelock["ahead"], fleet), named)
         stores = {store["service"]: view for store, view in zip(named, views)}
+    fresh = {}
     if (params["fresh_timestamps"] or _is_lost(params)) and not caller.check_mode:
-        timelock["fresh"] = _fresh_timestamps(params, stores, _listed(params, timelock))
+        fresh = _fresh_timestamps(params, stores, _listed(params, timelock))
+        timelock["fresh"] = discount_own_timestamps(fresh, stores)
     settings: Settings = {
         "playing": params["playing"],
         "servers": params["servers"],
@@ -152,7 +156,11 @@ def fleet_plan(caller: Caller, **params: Any) -> Result:
     }
     shared = any(view.get("view", {}).get("kind", STORE) != STORE for view in stores.values())
     nodes = _located(params["nodes"]) if shared else params["nodes"]
-    return {"changed": False, "boot_id": boot_id(), **plan_fleet(nodes, stores, timelock, settings)}
+    plan = plan_fleet(nodes, stores, timelock, settings)
+    for store in named if fresh else ():
+        planned = ServicePlan.of(plan["services"].get(store["service"]))
+        record_shortfalls(store["kvs"], planned, fresh, timelock["fresh"])
+    return {"changed": False, "boot_id": boot_id(), **plan}
 
 
 def _located(nodes: list) -> list:

@@ -65,5 +65,7 @@ def describe_confirmed(confirmed: Collection[str], nodes: Collection[str]) -> st
 
 def note_confirmed(service: Service) -> list[str]:
     """Return the plan's note on the confirmed nodes, if there are any."""
-    note = f"{ACCEPTED} (timelock_confirmed_down): {describe_confirmed(service.confirmed_down, service.names)}"
+    is_in_reason = any(_is_in_reason(service, name) for name in service.gone)
+    reason = service.request.accept_unproven if is_in_reason else "timelock_confirmed_down"
+    note = f"{ACCEPTED} ({reason}): {describe_confirmed(service.confirmed_down, service.names)}"
     return [note] if service.confirmed_down else []

@@ -178,7 +178,10 @@ class Service:
     @property
     def quorum(self) -> int:
         """The number of nodes that must be up before one leads and issues timestamps; all nodes if unknown."""
-        return max(node.config.get("quorum", 1) or self.replicas for node in self.nodes)
+        quorum = max(node.config.get("quorum", 1) or self.replicas for node in self.nodes)
+        # The status weighs a rollback without the leader block that would come back. That needs a majority at least.
+        is_unread = quorum == 1 and not self.embedded and not any("leaders_back" in node.config for node in self.read)
+        return self.replicas // 2 + 1 if is_unread else quorum
 
     @cached_property
     def read(self) -> list[Node]:
@@ -232,7 +235,8 @@ class Service:
     def is_joined(self) -> bool:
         """Whether the request is to migrate further nodes of a service that a finished run has left on TimeLock."""
         record = self.record
-        is_there = self.invalidated and "outcome" in record.document and not (record.unfinished or record.left_embedded)
+        has_ended = self.invalidated and int(record.numbers.get("fresh", 0)) > (self.store["backup"] or 0)
+        is_there = has_ended and not (record.unfinished or record.left_embedded)
         return self.request.direction == MIGRATE and is_there and bool(self.embedded or self.absent)
 
     @cached_property

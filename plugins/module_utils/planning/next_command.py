@@ -17,11 +17,12 @@ from .checks.manual_migration import needed_repair
 from .checks.node_checks import DOWN
 from .checks.record_checks import refuse_locked
 from .confirmation import confirmed_on_record, unproved_nodes, with_confirmed
-from .course import MIGRATE, MOVES, NEW_LIST, RENAME, REVERSE, ROLLING
+from .course import MOVES, NEW_LIST, RENAME, REVERSE, ROLLING
 from .facts import Service
 from .nodes import EMBEDDED_MODES, HELD
 from .service import plan_service
 from .service_plan import ServicePlan
+from .sides import origin_of, sides_that_count
 from .starts import EMBEDDED
 from .ways_out import ABORT, RESUME, Choice, asking, choose, number_to_vouch_for, takes_nodes_along, timelock_is_away
 
@@ -30,9 +31,9 @@ MIGRATE_ALL = "migrate.yml"
 
 NUMBER = "NUMBER"
 """Stands in a command for the number that only the operator can name for a lost TimeLock."""
-
-
 CONFIRMED_DOWN = "timelock_confirmed_down"
+_OF_ONE_NODE = ("node-unreachable", "config-not-writable", "proof-missing", "inventory-changed", DOWN)
+"""The codes that say nothing against the store, or against the other nodes."""
 
 
 class Next(NamedTuple):
@@ -47,7 +48,7 @@ class Next(NamedTuple):
     again: str | None = None
     """What the last run has tried in vain, if the service needs nothing."""
     start: Sequence[str] = ()
-    """The nodes to start by hand: the service has its embedded timestamps, and no run would start them."""
+    """The nodes to start by hand: they have the right file, and no run would start them."""
 
 
 class Call(NamedTuple):
@@ -77,8 +78,9 @@ def next_command(service: Service, plan: ServicePlan, found: Sequence[Refusal | 
         return Next(again=accepted(_given_up(service)))
     onward = planned(wanted)
     refusals = onward.refusals or _reasons_for_no_start(service, onward)
-    starts_no_more = bool(refusals) or onward.only_back or wanted.choice.puts_back or wanted.choice.rehearsal
-    if stopped := _only_stopped(service, refusals) or (_left_stopped(service, plan) if starts_no_more else []):
+    waits_for_node = bool(refusals) and all(refusal["code"] in _OF_ONE_NODE for refusal in refusals)
+    starts_no_more = waits_for_node or (not refusals and (wanted.choice.puts_back or wanted.choice.rehearsal))
+    if stopped := _only_stopped(service, refusals) or (_left_stopped(service) if starts_no_more else []):
         return Next(start=stopped)
     others = _fallbacks(service, wanted, is_stuck=bool(refusals) or service.is_down)
     otherwise = accepted(call for call in others if call and call.choice != wanted.choice)
@@ -122,7 +124,7 @@ def _wanted(service: Service) -> Call | None:
         rolling = f"-e timelock_rehearse_rolling={str(record.rehearsal == ROLLING).lower()}"
         return Call(f"{_for(service, 'rehearse.yml')} {rolling}", Choice(rehearsal=record.rehearsal))
     if needed_repair(service):
-        return Call("repair.yml", Choice(repair=True))
+        return Call(_for(service, "repair.yml") if service.confirmed_down else "repair.yml", Choice(repair=True))
     # The command for the whole fleet keeps the --limit of this call, which may have left a node out.
     is_whole = all(node.facts for node in service.nodes) and not service.confirmed_down
     do = MIGRATE_ALL if is_whole else _for(service, MIGRATE_ALL)
@@ -168,17 +170,16 @@ def _only_stopped(service: Service, refusals: Sequence[Mapping[str, Any]]) -> li
     return [node.name for node in service.nodes if not node.running]
 
 
-def _left_stopped(service: Service, plan: ServicePlan) -> list[str]:
-    """Return the embedded nodes that are down after a run has put the service back: it starts only those that ran."""
-    record, login = service.record, (service.store.get("fence") or {}).get("state")
-    is_back = record.began == MIGRATE and record.was_put_back and service.live and not record.client_may_migrate
-    is_shut_out = bool(login and not login["enabled"])
-    present = [node for node in service.nodes if not node.is_absent]
-    if not is_back or is_shut_out or not set(plan.sides.values()) <= {EMBEDDED, HELD} or service.run_is_at_it:
+def _left_stopped(service: Service) -> list[str]:
+    """Return the nodes that are down, and may start where the service was. A run puts back only those that ran."""
+    origin, login = origin_of(service), (service.store.get("fence") or {}).get("state")
+    is_shut_out = origin == EMBEDDED and login and not login["enabled"]
+    if origin is None or is_shut_out or service.holder or set(sides_that_count(service).values()) - {origin, HELD}:
         return []
-    stopped = [node.name for node in present if not node.running]
-    is_released = all(node.mode in EMBEDDED_MODES for node in present)
-    return stopped if is_released else []
+    present = [node for node in service.nodes if not node.is_absent]
+    if any(node.hold or service.sides_on_record.get(node.name, origin) != origin for node in present):
+        return []
+    return [node.name for node in present if not node.running]
 
 
 def _way_out(service: Service, way_out: str) -> Call | None:

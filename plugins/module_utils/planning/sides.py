@@ -39,6 +39,15 @@ def goal_of(service: Service) -> str:
     return timelock_side(request.rename_to if request.direction == RENAME else service.namespace)
 
 
+def origin_of(service: Service) -> str | None:
+    """Return the side that the unfinished run was leaving; None unless nodes may still start there."""
+    record = service.record
+    if record.began == MIGRATE:
+        return EMBEDDED if service.state == ACTIVE and not record.client_may_migrate else None
+    is_untouched = record.unfinished and service.invalidated and not service.may_be_renamed
+    return timelock_side(record.document.get("namespace")) if is_untouched else None
+
+
 def sides_now(service: Service) -> dict[str, str]:
     """Return where each node may live: those on record, read or not, and those of the inventory.
 
@@ -106,10 +115,11 @@ def is_open(service: Service) -> bool:
         return service.live
     if not _was_opened(service):
         return service.turns_around or service.is_joined
-    return all(side in (HELD, goal_of(service)) for side in _sides_that_count(service).values())
+    return all(side in (HELD, goal_of(service)) for side in sides_that_count(service).values())
 
 
-def _sides_that_count(service: Service) -> dict[str, str]:
+def sides_that_count(service: Service) -> dict[str, str]:
+    """Return ``sides_now`` without the nodes that have left the inventory, and take no timestamps."""
     listed = (*service.names, *service.absent)
     return {**{name: side for name, side in sides_now(service).items() if name in listed}, **unlisted_sides(service)}
 
@@ -186,14 +196,16 @@ def without_absent(service: Service, course_of: Callable[[Service], Course]) -> 
     if not (absent and rest.nodes and service.state):
         return service, whole
     down, goal = [node.name for node in rest.nodes if not node.serves], goal_of(service)
-    if _stays_on_timelock(service) and down and {sides_now(service)[name] for name in absent} <= {HELD, goal}:
+    # Unless a run has ended from this bound, an absent node may have a block of the store still.
+    has_arrived = _stays_on_timelock(service) and has_ended(service)
+    if has_arrived and down and {sides_now(service)[name] for name in absent} <= {HELD, goal}:
         # No node that serves is stopped while another one is missing.
         course = course_of(rest)
         stop = tuple(name for name in course.stop if name in down)
         return rest, replace(course, stop=stop, turns=(down,), left_out=absent)
     goes_on = (service.record.unfinished or service.is_joined) and not check_no_other_procedure(service)
     if goes_on and service.request.direction in (MIGRATE, REVERSE, RENAME):
-        course, sides = course_of(rest), _sides_that_count(service)
+        course, sides = course_of(rest), sides_that_count(service)
         goes_forward = course.todo in MOVES and not service.request.puts_back
         if goes_forward and _can_go_on(service, rest, {**absent, **course.left_out}):
             return rest, replace(course, left_out={**absent, **course.left_out})
@@ -228,12 +240,7 @@ def _can_go_on(service: Service, rest: Service, left_out: Mapping[str, Refusal])
 
 def _can_go_back(rest: Service, sides: Mapping[str, str]) -> bool:
     """Whether the held nodes may start as they were before the unfinished run."""
-    request, record = rest.request, rest.record
-    if request.direction == MIGRATE:
-        origin = EMBEDDED if rest.state == ACTIVE and not record.client_may_migrate else None
-    else:
-        is_untouched = rest.invalidated and not rest.renamed and record.began == request.direction
-        origin = timelock_side(record.document.get("namespace")) if is_untouched else None
+    origin = origin_of(rest) if rest.record.began == rest.request.direction else None
     nodes = {name: Standing(side, fault=name if name in rest.absent else None) for name, side in sides.items()}
     return all(side_of(node) == origin for node in rest.read) and bool(decide_starts(origin, nodes).now)
 

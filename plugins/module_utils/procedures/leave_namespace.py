@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from ..operations.timestamp_info import timestamp_info
+from ..planning.checks.numbers import highest_of_rename
 from ..planning.course import REVERSE
 from ..run.operation import Result
 from ..timelock.cluster import clocks_ahead, is_idle
@@ -108,4 +109,6 @@ def highest_issued(known: Known, last: Result | None) -> int:
 
 def highest_of_namespaces(caller: Coordinator, known: Known, left: int) -> int:
     """Return the timestamp of the namespace that is ``left``, or a higher one of the other that a rename has used."""
-    return max(left, int(ask_timelock(caller, known)["fresh_timestamp"])) if known.plan.may_be_renamed else left
+    if not known.plan.may_be_renamed:
+        return left
+    return highest_of_rename(left, ask_timelock(caller, known)["fresh_timestamp"], known.plan.backup)

@@ -24,7 +24,7 @@ from .given import Given, Known, Part
 from .leave_namespace import highest_of_namespaces, idle_period
 from .results import Intent, Lock, Staged
 from .rolling import prepare_list
-from .standing import proofs_of, sides_at_lock, sides_to_record, taking_part
+from .standing import leave_for_goal, proofs_of, sides_at_lock, sides_to_record, taking_part
 
 
 def lock(caller: Coordinator, given: Given) -> Lock:
@@ -32,9 +32,11 @@ def lock(caller: Coordinator, given: Given) -> Lock:
     known, record = given.known, given.plan.record or {}
     require_planned(given.plan)
     _require_others_gone(caller, known)
+    # A rolling restart on TimeLock needs no proof before it starts a node, even one that was held.
+    sides = leave_for_goal(given)["sides"] if known.direction == NEW_LIST else sides_at_lock(given.plan)
     taken = update_record(
         caller, known, {}, "taken", take_over=known.take_over, obeyed_epoch=known.obeyed_epoch,
-        planned_epoch=record.get("epoch", 0), sides=sides_at_lock(given.plan), planned_sides=record.get("sides"),
+        planned_epoch=record.get("epoch", 0), sides=sides, planned_sides=record.get("sides"),
     )  # fmt: skip
     return Lock.of(taken)
 

@@ -134,7 +134,7 @@ def _symptom(start: Result) -> str | None:
     """Return the cause of a failed start if other nodes may share it, without numbers, which may be a node's own."""
     if start.get("code") != _DOES_NOT_SERVE or start.get("do") in (FREE_SPACE, FREE_THE_PORT):
         return None
-    return re.sub(r"\d+", "", start.get("cause", ""))
+    return re.sub(r"\d+", "", start.get("cause") or start["do"])
 
 
 def starts_at_goal(given: Given) -> Starts:

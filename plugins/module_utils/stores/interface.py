@@ -269,10 +269,11 @@ class Store:
         """
         raise NotImplementedError
 
-    def note(self, guard: Guard, changes: Document, release: bool) -> Record:
+    def note(self, guard: Guard | None, changes: Document, release: bool) -> Record:
         """Write ``changes`` into the record's document, and give the lock back where ``release`` is set.
 
-        Numbers only grow. Raises Refusal ``operator-lock-lost`` unless ``guard`` has the lock.
+        Numbers only grow. Raises Refusal ``operator-lock-lost`` unless ``guard`` has the lock. Without a guard the
+        record must exist, and no run may have the lock.
         """
         raise NotImplementedError
 

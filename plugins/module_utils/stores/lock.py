@@ -111,11 +111,13 @@ def is_released_by(record: Record | None, guard: Guard) -> bool:
     return record is not None and not record.holder and record.document.get("released") == released_by(guard)
 
 
-def noted(record: Record, guard: Guard, changes: Document, release: bool) -> Record:
+def noted(record: Record, guard: Guard | None, changes: Document, release: bool) -> Record:
     """``record`` with ``changes`` written into its document, by ``guard``. A number on record only grows."""
     document = record.document
     numbers: Any = dict(document.get("numbers", {}))  # a caller of handover_record may name its own
     for name, number in changes.get("numbers", {}).items():
         numbers[name] = str(max(int(number), int(numbers.get(name, 0))))
-    document = {**document, **changes, "numbers": numbers, "released": released_by(guard) if release else None}
+    document = {**document, **changes, "numbers": numbers}
+    if guard:
+        document["released"] = released_by(guard) if release else None
     return Record(record.epoch, None if release else record.holder, document)

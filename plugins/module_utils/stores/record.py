@@ -107,6 +107,15 @@ class Sides(TypedDict, total=False):
     """Whether any node may have used the new namespace of the unfinished rename. Since 0.6.0."""
 
 
+class Shortfall(TypedDict):
+    """A namespace that plans have found a little behind what is known to be issued."""
+
+    first: str
+    """The timestamp that the first of them got. Since 0.6.0."""
+    last: str
+    """The one that the last got. Only plans have taken those in between. Since 0.6.0."""
+
+
 class Rehearsed(TypedDict):
     """What the last whole rehearsal has measured."""
 
@@ -185,6 +194,8 @@ class Document(TypedDict, total=False):
     """Whether a node was given leave to invalidate the store itself, and may still do so. Since 0.1.0."""
     sides: Sides
     """Where each node may live. Since 0.5.0."""
+    shortfalls: dict[str, Shortfall]
+    """By namespace. It is all that a plan ever writes: see operations/shortfalls.py. Since 0.6.0."""
     taken: dict[str, Grants]
     """What a fence on Cassandra has revoked and not given back, by login. Since 0.1.0."""
     journal: list[Effect]

@@ -14,7 +14,7 @@ import time
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from ...refusal import Refusal
+from ...refusal import FailedStart, Refusal
 from . import disk
 from .names import Beside
 
@@ -69,11 +69,12 @@ def node_lock(beside: Beside, call: Call, result: dict) -> Iterator[bool]:
         began = time.monotonic()
         try:
             if "refusal" in earlier:
-                raise Refusal(*earlier["refusal"])
+                told, cause = earlier["refusal"], earlier.get("cause")
+                raise FailedStart(*told, cause) if cause else Refusal(*told)
             yield "succeeded" in earlier
             end = {"succeeded": True}
         except Refusal as refusal:
-            end = {"refusal": [refusal.code, refusal.found, refusal.do]}
+            end = {"refusal": [refusal.code, refusal.found, refusal.do], "cause": refusal.result().get("cause")}
             raise
         finally:
             result.update({key: value for key, value in done.items() if not result.get(key)})

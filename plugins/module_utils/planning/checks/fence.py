@@ -41,7 +41,7 @@ def old_login(nodes: list[Node], record: FlatRecord) -> str | None:
     If all nodes are on TimeLock, it is the old login that the handover recorded.
     """
     on_record = record.get("fence")
-    embedded = [node.config.get("login") for node in nodes if node.mode != TIMELOCK]
+    embedded = [node.config.get("login") for node in nodes if node.own_mode not in (None, TIMELOCK)]
     if on_record and (record["unfinished"] or not embedded):
         return on_record["old"]
     return next((login for login in embedded if login), None)

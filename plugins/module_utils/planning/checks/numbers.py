@@ -38,6 +38,14 @@ def of_left_namespace(corroboration: Sequence[Witness], renamed: Sequence[str]) 
     return [one for one in corroboration if not (renamed and one["source"] == PUNCH_TABLE)]
 
 
+def highest_of_rename(own: int, other: int, backup: int | None) -> int:
+    """Return the timestamp that must be above all that is known, once nodes may have used both namespaces of a rename.
+
+    Either may have issued the highest one. But one that is not even above the store's ``backup`` has lost its data.
+    """
+    return max(own, other) if own > (backup or 0) else own
+
+
 def witness_above(number: int, corroboration: Sequence[Witness], fresh: int | None = None) -> Refusal | None:
     """A refusal if a store's ``corroboration`` contradicts ``number`` as the largest timestamp issued, or None.
 

@@ -24,7 +24,7 @@ from ..store_look import StoreLook, Stores
 from .configuration_checks import is_of_later_run
 from .inventory import services_of
 from .manual_migration import DO, needed_repair, requested_repair
-from .numbers import behind, of_left_namespace
+from .numbers import behind, highest_of_rename, of_left_namespace
 from .record_checks import advice_after_lost_rename
 
 
@@ -165,8 +165,8 @@ def check_timelock_above_store(service: Service) -> Refusal | None:
     if not isinstance(fresh, int):
         return fresh
     if service.may_be_renamed:
-        # Either namespace may have issued the highest timestamp, and the rename ends above both.
-        fresh = max(fresh, *(service.timelock.fresh_timestamp(name) or 0 for name in service.record.namespaces))
+        other = max(service.timelock.fresh_timestamp(name) or 0 for name in service.record.namespaces)
+        fresh = highest_of_rename(fresh, other, service.store["backup"])
     unused = bool(needed_repair(service)) and not any(node.runs_on_timelock for node in service.nodes)
     store, record = service.store.copy(), service.record.document
     if service.renaming_to is not None and service.namespace == service.renaming_to:

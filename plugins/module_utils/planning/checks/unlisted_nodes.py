@@ -6,10 +6,10 @@
 from __future__ import annotations
 
 from ...refusal import Refusal
-from ..course import MIGRATE, MOVES, Course
+from ..course import MOVES, Course
 from ..facts import Findings, Service
-from ..sides import accounted_for, goal_of, unlisted_sides
-from ..starts import EMBEDDED, UNKNOWN, timelock_side
+from ..sides import accounted_for, goal_of, origin_of, unlisted_sides
+from ..starts import EMBEDDED, UNKNOWN
 
 
 def check_unlisted_nodes(service: Service, course: Course) -> Findings:
@@ -30,8 +30,7 @@ def check_unlisted_nodes(service: Service, course: Course) -> Findings:
 def _sides_in_the_way(service: Service, course: Course) -> dict[str, str]:
     request, record, sides = service.request, service.record, unlisted_sides(service)
     if request.puts_back or course.only_back:
-        allowed = EMBEDDED if request.direction == MIGRATE else timelock_side(record.document.get("namespace"))
-        return {name: side for name, side in sides.items() if side != allowed}
+        return {name: side for name, side in sides.items() if side != origin_of(service)}
     if record.unfinished and not request.rehearsal:
         return {name: side for name, side in sides.items() if name not in accounted_for(service)}
     return {name: side for name, side in sides.items() if side != goal_of(service)}

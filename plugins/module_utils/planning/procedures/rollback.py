@@ -141,7 +141,12 @@ def _old_configuration(service: Service, course: Course) -> list:
     """Findings on whether the nodes will elect a leader."""
     count, needed = service.replicas, service.quorum
     found: list = []
-    if needed > count:
+    # A node that is confirmed to be down, and is still in the group, is meant to come back.
+    awaited = [name for name in service.gone if name in service.request.hosts]
+    if awaited and count < max(needed, (count + len(awaited)) // 2 + 1):
+        said = f"Without {', '.join(awaited)}, too few nodes of {service.name} are left to elect a leader."
+        found.append(Refusal("node-unreachable", said))
+    elif needed > count:
         found.append(
             f"{count} of {needed} nodes that elect a leader are there: none will serve before "
             "its leader block is changed, see 'A node is gone for good' in the runbook"
@@ -152,7 +157,8 @@ def _old_configuration(service: Service, course: Course) -> list:
             words = f"The node {node.name} has AtlasDB {version}, and the service {service.name} has {count} nodes."
             found.append(Refusal("reverse-multi-node", words))
         elif node.name in _without_former_file(service) and node.name not in course.left_out:
-            found.append(Refusal("config-missing", _NO_COPY.format(node.name), _NO_FORMER))
+            has_model = len(_without_former_file(service)) < len(service.read)
+            found.append(Refusal("config-missing", _NO_COPY.format(node.name), _COPY_ONE if has_model else _NO_FORMER))
     return found
 
 
@@ -249,6 +255,10 @@ _NO_COPY = "There is no copy of the configuration file that the node {} had befo
 _GIVE_IT_ONE = (
     "It stays held. When the others serve, give it a file like theirs, or take it out of the service's group: see 'Back"
     " to embedded timestamps' in the runbook."
+)
+_COPY_ONE = (
+    "Stop it, give it an embedded file like the one that another node has kept, and do not start it: see 'Back to"
+    " embedded timestamps' in the runbook."
 )
 _NO_FORMER = (
     "Without it, only a single node can be rolled back to embedded timestamps. Keep any one node, and add the"

@@ -83,7 +83,7 @@ class CassandraRecord:
 
         return self._settled(attempt)
 
-    def note(self, guard: Guard, changes: Document, release: bool) -> Record:
+    def note(self, guard: Guard | None, changes: Document, release: bool) -> Record:
         """See Store.note."""
 
         def attempt(before: Record | None) -> Record | None:

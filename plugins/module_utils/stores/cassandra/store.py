@@ -237,7 +237,7 @@ class CassandraStore(Store):
     ) -> Record:  # fmt: skip
         return self._record.take_lock(holder, service, take_over, above, planned, claim)
 
-    def note(self, guard: Guard, changes: Document, release: bool) -> Record:
+    def note(self, guard: Guard | None, changes: Document, release: bool) -> Record:
         return self._record.note(guard, changes, release)
 
     def login(self, login: str) -> LoginState | None:

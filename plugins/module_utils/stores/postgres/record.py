@@ -136,7 +136,7 @@ def take_lock(
     return read(cursor, key)
 
 
-def note(cursor, key: str, guard: Guard, changes: Document, release: bool) -> Record:
+def note(cursor, key: str, guard: Guard | None, changes: Document, release: bool) -> Record:
     """See Store.note."""
     record = read(cursor, key, keep=True)
     if release and lock.is_released_by(record, guard):

@@ -289,7 +289,7 @@ class PostgresStore(Store):
 
         return self._repeatable(work)
 
-    def note(self, guard: Guard, changes: Document, release: bool) -> Record:
+    def note(self, guard: Guard | None, changes: Document, release: bool) -> Record:
         return self._repeatable(
             lambda cursor: postgres_record.note(cursor, self._found_key(cursor), guard, changes, release)
         )
