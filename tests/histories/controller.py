@@ -189,7 +189,7 @@ def _exit(**result):
 
 
 class Run(Interpreter):
-    """A run with further ``variables``. ``before_call(run)`` may bring faults before each call that leaves the controller.
+    """A run with further ``variables``. ``before_call(run)`` may bring faults before each call to the world.
 
     A fault may set ``fate``, which is then given the call in place of making it.
     """

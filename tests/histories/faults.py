@@ -21,7 +21,7 @@ BETWEEN, INSIDE, ANY_TIME = (False,), (True,), (False, True)
 
 
 class Fault(NamedTuple):
-    """``happen`` and ``is_possible`` take the world, the host if the ``words`` name one, and the run if one is at work."""
+    """``happen`` and ``is_possible`` take the world, the host that the ``words`` name, and the run at work."""
 
     words: str
     weight: float
@@ -52,21 +52,24 @@ def is_unfinished(world):
     return bool(world.record and world.record.document.get("unfinished"))
 
 
-def right_file(world, host):
-    """Return the file that a chart has for ``host`` if it is kept in step with the runs that have finished."""
-    document = world.record.document if world.record else {}
-    is_on_timelock = world.store == INVALIDATED and world.source
-    content = world.last_for_timelock if is_on_timelock else world.embedded_file(host)
-    return re.sub(
-        rb"(?m)^( +(?:namespace|client): ).*", rb"\g<1>" + document.get("namespace", SERVICE).encode(), content
-    )
+def right_file(world, host, is_embedded=False):
+    """Return the file that a chart has for ``host`` if it is kept in step with the runs."""
+    namespace = (world.record.document if world.record else {}).get("namespace", SERVICE)
+    is_embedded = is_embedded or world.store != INVALIDATED or not world.source
+    return world.chart.get((namespace, is_embedded), world.embedded_file(host))
+
+
+def kept_file(host):
+    """Return the file that the hold of ``host`` has replaced; None if it is not held."""
+    marker = _marker_of(host)
+    return marker and host.files[json.loads(host.files[marker][0])["kept"]][0]
 
 
 def start_from_outside(world, host, run, is_idle=False):
     """Start the node as a boot or a person does, unless the operator has to prevent that."""
     configuration = parse(host.content)
     namespace, is_at_rest = configuration and configuration.namespace, not (run or is_unfinished(world))
-    if host.is_confirmed_down and not is_at_rest:
+    if world.stray.client or (host.is_confirmed_down and not is_at_rest):
         return
     if namespace and (host.has_foreign_file or host.is_confirmed_down):
         is_current = is_at_rest and any(one.client.configuration.namespace == namespace for one in world.connected)
@@ -263,7 +266,7 @@ def _may_leave(world, host, _run):
 
 @fault("{} is left out of the inventory", 4, BETWEEN, _may_leave)
 def drop(_world, host, _run):
-    host.is_listed = False
+    host.is_listed, host.was_unlisted = False, True
 
 
 @fault("the host of {} dies, and is left out of the inventory", 5, BETWEEN, _may_leave)
@@ -368,16 +371,20 @@ def _marker_of(host):
 
 @fault("{} is given its kept file back", 0, BETWEEN, lambda _w, host, _r: _marker_of(host))
 def give_kept_file(world, host, _run):
-    kept = json.loads(host.files[_marker_of(host)][0])["kept"]
     host.client = None
-    world.write(host, CONFIG, host.files[kept][0])
+    world.write(host, CONFIG, kept_file(host))
 
 
 @fault("{} is given the right file, and not started", 0, BETWEEN, lambda _w, host, _r: not host.has_full_disk)
-def give_right_file(world, host, _run):
+def give_right_file(world, host, _run, is_embedded=False):
     host.files.pop(_marker_of(host), None)
-    world.write(host, CONFIG, right_file(world, host))
+    world.write(host, CONFIG, right_file(world, host, is_embedded))
     host.client, host.has_foreign_file = None, True
+
+
+@fault("{} is given an embedded file, and not started", 0, BETWEEN, lambda _w, host, _r: not host.has_full_disk)
+def give_embedded_file(world, host, run):
+    give_right_file(world, host, run, is_embedded=True)
 
 
 @fault("{} is given the old login", 0, BETWEEN)

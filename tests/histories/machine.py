@@ -23,6 +23,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.pr
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service import Service
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import node_offline, node_online, node_stage
 
+from .screen import check_record
 from .servers import ENDPOINT
 from .world import CONFIG, SERVERS, SERVICE
 
@@ -120,6 +121,8 @@ class Machine(Manager):
 
     def move(self, source, target):
         self.world.write(self.host, target, self.host.files.pop(source)[0])
+        if target == _Beside(CONFIG).staged:
+            self.world.take_into_chart(self.read(target))
         self.host.has_foreign_file &= target != CONFIG
         if self.renames_until_power_cut:
             self.renames_until_power_cut -= 1
@@ -142,6 +145,7 @@ class Machine(Manager):
     def run_command(self, command, *_how):
         if command == self.start:
             self.host.is_confirmed_down = False
+            check_record(self.world, self.host)
             self.world.start(self.host)
         else:
             self.host.client = None
@@ -165,8 +169,8 @@ class Machine(Manager):
         pids = [client.pid] if client else []
         state = State("active" if client else "inactive", set(pids), set(), bool(client), False)
         return SimpleNamespace(
-            client=client, processes=processes, pids=pids, running=bool(client), main=client and client.pid, state=state,
-            ports=[PORT], listening=[PORT] * len(pids),
+            client=client, processes=processes, pids=pids, running=bool(client), main=client and client.pid,
+            state=state, ports=[PORT], listening=[PORT] * len(pids),
         )  # fmt: skip
 
     def proved(self, look, _planned=None):

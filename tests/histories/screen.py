@@ -88,14 +88,15 @@ def check_words(screen, world, was_touched):
         r"^orders: (migrated|renamed|started|given the list|reversed|rehearsed|put back)(?!, and is|, before)": are_up,
         rf"^orders: renamed.* -> (?!{world.source}\b)": False,
         r"Its store is migrated|Its namespace is renamed": is_migrated,
-        r"Its store is rolled back|the run has rolled it back": is_embedded,
+        r"Its store is rolled back|not migrated: the run has rolled it back": is_embedded,
+        r"not renamed: the run has rolled it back": is_migrated,
         r"[Tt]he store is invalidated[.,]": world.store == INVALIDATED,
         r"nothing was touched": not was_touched,
         r"failed in the same way": len({host.log for host in nodes if host.log})
         < sum(bool(host.log) for host in nodes),
         r"A second timestamp service is live": world.stray.files,
         # Neither store nor TimeLock ever loses anything here.
-        r"timelock-behind|reverse-timelock-lost|bound-contradicted|bound-below-record|timestamps-went-back|kvs-identity": False,
+        r"timelock-behind|reverse-timelock-lost|bound-(contradicted|below)|timestamps-went-back|kvs-identity": False,
     }
     for pattern, is_true in claims.items():
         if not is_true and (found := re.search(pattern, screen.text, re.MULTILINE)):
@@ -108,3 +109,14 @@ def check_words(screen, world, was_touched):
         for names, _colon, words in (part.partition(": ") for part in line.split("; ")):
             if not all(_is_true_of_node(words, world, world.host(name)) for name in names.split(", ")):
                 raise Violation(f"the screen says of a node what is not so: {words}")
+
+
+def check_record(world, host):
+    """Raise Violation if a run starts ``host`` while the record says that it is held, or lives elsewhere."""
+    configuration = parse(host.content)
+    noted = world.record.document.get("sides", {}).get("nodes", {}).get(host.name, "unknown")
+    if configuration and noted not in (
+        "unknown",
+        f"timelock:{configuration.namespace}" if configuration.namespace else "embedded",
+    ):
+        raise Violation("a run starts a node where the record says that it is not", f"{host.name} is {noted} on record")

@@ -65,9 +65,9 @@ class Store(interface.Store):
     def sessions(self):
         return [
             {
-                "user": host.client.configuration.login, "application": "PostgreSQL JDBC Driver", "pid": host.client.pid,
+                "user": host.client.configuration.login, "application": "PostgreSQL JDBC Driver",
                 "address": f"127.0.1.{host.number}", "port": host.client.pid, "since": "2027-01-15T08:00:00Z",
-                "seconds": self._world.now - host.client.started,
+                "seconds": self._world.now - host.client.started, "pid": host.client.pid,
             }
             for host in self._world.connected
         ]  # fmt: skip

@@ -15,7 +15,7 @@ from .controller import Killed, Run
 from .faults import FAULTS
 from .history import OPTIONS, Command, Event
 from .screen import Screen, check_words
-from .world import INVALIDATED, SERVERS, Violation, World, parse
+from .world import INVALIDATED, SERVERS, Violation, World
 
 PRINTED_COMMANDS = 2
 _FOURTH_SERVER = "https://127.0.9.4:8421"
@@ -66,12 +66,13 @@ class Simulation:
         return [host for host in self.world.hosts if not set(names).isdisjoint(host.names)]
 
     def is_honest(self, text):
-        """Return whether all that the command ``text`` vouches for is true."""
+        """Return whether the operator can see that all is true which the command ``text`` vouches for."""
         named = _variables_in(text).get("timelock_confirmed_down", "").split(",")
-        is_renamed = lambda host: host.name not in named and host.is_listed and host.is_reachable  # noqa: E731
-        return "timelock_lost" not in text and all(
-            not host.client or is_renamed(host) for host in self._confirmed_in(text)
-        )
+        for host in self._confirmed_in(text):
+            has_new_name = host.name not in named and host.is_listed
+            if host.is_on and not (host.is_reachable and (has_new_name or not host.client)):
+                return False
+        return "timelock_lost" not in text
 
     def type(self, text, events_at=lambda _run, _call: ()):
         """Run the command ``text``. ``events_at`` gives the events before a call of the run's current step."""
@@ -81,6 +82,7 @@ class Simulation:
         self.story.append(f"The operator types {text}.")
         shown, was_typed = self.screen if self._is_as_shown else Screen(), self._typed == text
         world, before = self.world, self._snapshot()
+        serving = [(host, host.client) for host in world.listed if world.serves(host) and not faults.kept_file(host)]
         world.pass_time(20)
         for host in self._confirmed_in(text):
             host.is_confirmed_down = True
@@ -97,6 +99,14 @@ class Simulation:
         check_words(self.screen, world, was_touched=before != self._snapshot())
         if self.screen.refused and any(offer.command == text and not offer.needs_a_fix for offer in shown.offers):
             raise Violation(f"a printed command is refused: {self.screen.refused[0]}")
+        ended = re.match(r"orders: (started|put back)\b", self.screen.text)
+        if (
+            ended
+            and serving
+            and not self.history.entries[-1].events
+            and any(host.client is not client for host, client in serving)
+        ):
+            raise Violation(f"a node that served was restarted, though the service was only {ended[1]}")
         if was_typed and shown.refused and not self.screen.refused:
             raise Violation(f"a refusal is cured by repeating the command: {shown.refused[0]}")
 
@@ -178,6 +188,11 @@ class Simulation:
         text, told = self.screen.text, len(self.story)
         if "Stop that client now" in text:
             self.happen(Event("stop_stray"))
+        for host in self.world.hosts:
+            # Nothing but its power switch can prove a node gone that no run has seen as it is now.
+            is_new = host.has_foreign_file or host.former_names or host.is_confirmed_down or not self.world.record
+            if is_new and not (host.is_listed and host.is_reachable):
+                self.happen(Event("die", host.name))
         for host in (host for host in self.world.listed if host.is_reachable):
             said = " ".join(line for line in text.splitlines() if re.search(rf"{host.name}\b", line))
             if remedy := self._remedy(host, said):
@@ -193,11 +208,13 @@ class Simulation:
             return "give_kept_file"
         if "Write the former login" in said:
             return "give_old_login"
-        own, right = parse(host.content), faults.right_file(self.world, host)
-        is_stale = own and (host.has_foreign_file or host.is_confirmed_down) and host.content != right
+        if "no copy of the configuration file" in said:
+            return "give_embedded_file"
+        own, right = faults.kept_file(host) or host.content, faults.right_file(self.world, host)
+        is_stale = (host.has_foreign_file or host.is_confirmed_down or host.was_unlisted) and own != right
         is_blamed = re.search("config-(?!not-writable)|rename-not-migrated", said)
         if not host.has_full_disk and (
-            (is_stale and is_blamed) or re.search("that the others have|like theirs|the file for TimeLock again", said)
+            (is_stale and is_blamed) or re.search("that the others have|the file for TimeLock again", said)
         ):
             return "give_right_file"
         if re.search("Stop (that node|it) now|Stop the service", said) and host.client:

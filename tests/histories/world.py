@@ -58,6 +58,7 @@ class Configuration(NamedTuple):
     namespace: str | None
     has_leader: bool
     login: str
+    name: str
 
 
 @functools.lru_cache(maxsize=1024)
@@ -67,7 +68,8 @@ def parse(content):
         return None
     block = yaml.load(content, yaml.CSafeLoader)["atlasdb"]
     namespace = block["timelock"].get("client", block["namespace"]) if "timelock" in block else None
-    return Configuration(namespace, "leader" in block, block["keyValueService"]["connection"]["dbLogin"])
+    login = block["keyValueService"]["connection"]["dbLogin"]
+    return Configuration(namespace, "leader" in block, login, block["namespace"])
 
 
 @dataclass(eq=False)
@@ -93,6 +95,7 @@ class Host:
     client: Client | None = None
     former_names: tuple = ()
     is_listed: bool = True
+    was_unlisted: bool = False
     is_on: bool = True
     has_ssh: bool = True
     has_network: bool = True
@@ -127,6 +130,8 @@ class World:
         self.namespaces, self.timelock_leader, self.servers = {}, 0, SERVERS
         self.highest, self.issuer, self.source, self.last_for_timelock = 0, "nobody", None, None
         self.is_rolled_back, self.late, self.destroyed = False, [], []
+        self.chart = {}
+        """The files that runs have made, by their namespace and whether they are embedded."""
         self.works_only_on = ()
         """The sources with which a client can start; empty for all."""
         self.stray = Host("the stray client", 99, is_listed=False)
@@ -161,6 +166,11 @@ class World:
     def write(self, host, path, content):
         self.now += 0.01
         host.files[path] = (content, self.now)
+
+    def take_into_chart(self, content):
+        configuration = parse(content)
+        if configuration.namespace or configuration.has_leader == (self.size > 1):
+            self.chart[configuration.name, not configuration.namespace] = content
 
     def start(self, host, is_idle=False):
         """Start the client of ``host``. One for TimeLock first migrates its store itself."""
