@@ -70,7 +70,7 @@ def plan(
     source = source_of(beside, marker)
     sha256 = disk.sha256(content)
     before = read_about(beside)
-    if before is not None and before["sha256"] == source.sha256 == sha256 == expected_source:
+    if marker is None and before is not None and before["sha256"] == source.sha256 == sha256 == expected_source:
         return {**before, "epoch": run.epoch, "run_id": run.run_id, **about}
     if source.sha256 != expected_source:
         raise Refusal(

@@ -19,7 +19,7 @@ from .checks.record_checks import refuse_locked
 from .confirmation import confirmed_on_record, unproved_nodes, with_confirmed
 from .course import MOVES, NEW_LIST, RENAME, REVERSE, ROLLING
 from .facts import Service
-from .nodes import EMBEDDED_MODES, HELD
+from .nodes import EMBEDDED_MODES, HELD, Node
 from .service import plan_service
 from .service_plan import ServicePlan
 from .sides import origin_of, sides_that_count
@@ -80,7 +80,9 @@ def next_command(service: Service, plan: ServicePlan, found: Sequence[Refusal | 
     refusals = onward.refusals or _reasons_for_no_start(service, onward)
     waits_for_node = bool(refusals) and all(refusal["code"] in _OF_ONE_NODE for refusal in refusals)
     starts_no_more = waits_for_node or (not refusals and (wanted.choice.puts_back or wanted.choice.rehearsal))
-    if stopped := _only_stopped(service, refusals) or (_left_stopped(service) if starts_no_more else []):
+    left = _left_stopped(service) if starts_no_more else []
+    by_hand = [node.name for node in left if refusals or not node.is_put_back_to_run]
+    if stopped := _only_stopped(service, refusals) or by_hand:
         return Next(start=stopped)
     others = _fallbacks(service, wanted, is_stuck=bool(refusals) or service.is_down)
     otherwise = accepted(call for call in others if call and call.choice != wanted.choice)
@@ -170,7 +172,7 @@ def _only_stopped(service: Service, refusals: Sequence[Mapping[str, Any]]) -> li
     return [node.name for node in service.nodes if not node.running]
 
 
-def _left_stopped(service: Service) -> list[str]:
+def _left_stopped(service: Service) -> list[Node]:
     """Return the nodes that are down, and may start where the service was. A run puts back only those that ran."""
     origin, login = origin_of(service), (service.store.get("fence") or {}).get("state")
     is_shut_out = origin == EMBEDDED and login and not login["enabled"]
@@ -179,7 +181,7 @@ def _left_stopped(service: Service) -> list[str]:
     present = [node for node in service.nodes if not node.is_absent]
     if any(node.hold or service.sides_on_record.get(node.name, origin) != origin for node in present):
         return []
-    return [node.name for node in present if not node.running]
+    return [node for node in present if not node.running]
 
 
 def _way_out(service: Service, way_out: str) -> Call | None:

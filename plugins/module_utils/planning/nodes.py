@@ -252,6 +252,11 @@ class Node:
         return self.probe.get("switched") or {}
 
     @property
+    def is_put_back_to_run(self) -> bool:
+        """Whether a run has put it back, and it ran before its hold. Each later put-back then starts it too."""
+        return self.switched.get("how") == switching.PUT_BACK and bool(self.switched.get("was_running"))
+
+    @property
     def was_switched_back(self) -> bool:
         """Whether a run has brought it to TimeLock, and its file is for embedded timestamps now."""
         return self.switched.get("how") == switching.SWITCHED and self.mode in EMBEDDED_MODES

@@ -36,11 +36,6 @@ def has_moved_since_stop(store: StoreLook) -> bool:
     return 0 < before < bound and any(int(witness["number"]) > before for witness in store["corroboration"])
 
 
-def could_serve(running: int, nodes: int) -> bool:
-    """Return whether so many ``running`` nodes may have a leader. A minority takes no block."""
-    return 2 * running >= nodes
-
-
 def refuse_second_service(bound: int | None, sessions: Sequence[Session]) -> Refusal:
     """Return the refusal for a live timestamp service, which has one of the ``sessions``."""
     found = (
@@ -58,12 +53,10 @@ def find_second_service(service: Service) -> list[Refusal]:
     # Nodes that were put back have taken a block themselves.
     if not any(node.hold for node in service.nodes) and service.record.was_put_back:
         return []
-    sides, read = sides_now(service), [node.name for node in service.nodes if node.process.seen]
-    unread = [name for name, side in sides.items() if name not in read and side != HELD]
-    if could_serve(len(unread), len(sides)) or any(node.running and not node.is_down for node in service.nodes):
+    if any(node.running and not node.is_down for node in service.nodes):
         return []
-    may_run = [*unread, *(node.name for node in service.nodes if node.running)]
-    hosts = [host for name, host in service.request.hosts.items() if name in may_run]
+    sides, stopped = sides_now(service), [node.name for node in service.nodes if node.is_down and not node.running]
+    hosts = [host for name, host in service.request.hosts.items() if name not in stopped and sides.get(name) != HELD]
     own = AddressSet([address for host in hosts for address in service.request.resolve(host)])
     others = strangers(store["sessions"], AddressSet(known_clients(service)), store["view"])
     sessions = [session for session in others if session["address"] not in own]

@@ -11,7 +11,7 @@ from typing import cast
 from ...bound import ACTIVE
 from ...operations.timestamp_info import timestamp_info
 from ...operations.timestamp_restore import timestamp_restore
-from ...planning.checks.second_service import could_serve, has_moved_since_stop, refuse_second_service
+from ...planning.checks.second_service import has_moved_since_stop, refuse_second_service
 from ...planning.course import MIGRATE, NEW_LIST
 from ...planning.node_state import DOWN, states_of
 from ...planning.nodes import HELD
@@ -60,7 +60,8 @@ def check_second_service(caller: Coordinator, given: Given, store: Result) -> Re
     """Return a refusal if a client that is still connected has taken a block of the ``store`` with no node serving."""
     stops = given.by_node(given.stopped)
     may_run = [node for node in given.known.nodes if not stops[node].get("proofs") and _was_running(given, node)]
-    may_serve = could_serve(len(may_run), len(stops)) or any(map(was_told, given.put_back))
+    # A minority elects no leader, and so takes no block.
+    may_serve = 2 * len(may_run) >= len(stops) or any(map(was_told, given.put_back))
     if may_serve or not has_moved_since_stop(cast(StoreLook, store)):
         return None
     sessions = read_sessions(caller, given, refuse=False)["sessions"]
