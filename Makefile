@@ -4,7 +4,7 @@ STORE := postgres
 MANAGER :=
 ENTER := source tests/tools/environment.sh
 
-.PHONY: help setup demo test test-all test-long newest races chaos hidden bench benchback benchside benchplan benchkubernetes lint sanity units integration molecule docs picture model release-data build clean
+.PHONY: help setup demo test test-all test-long newest races histories mutants chaos hidden bench benchback benchside benchplan benchkubernetes lint sanity units integration molecule docs picture model release-data build clean
 
 help: ## what there is
 	@sed -n 's/^\([a-z-]*\):.* ## /\1\t/p' $(MAKEFILE_LIST) | expand -t 17
@@ -31,6 +31,12 @@ races: ## two operators race for one service, COUNT times on each store (1000)
 	@$(ENTER) test && PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests" python -m races $(if $(COUNT),--count $(COUNT))
 
 WITH_FLEETS := PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests:tests/integration" python -m
+
+histories: ## histories of several runs, in the simulator: COUNT (2000), FROM a seed
+	@$(ENTER) test && $(WITH_FLEETS) histories $(COUNT:%=--count %) $(FROM:%=--from %)
+
+mutants: ## after how many histories the simulator misses each mend, or with ONLY=guards each guard: COUNT (2000), TRIES
+	@$(ENTER) test && $(WITH_FLEETS) histories.mutants $(or $(ONLY),mends) $(COUNT:%=--count %) $(TRIES:%=--tries %)
 
 chaos: ## migrations through random faults: COUNT services (2000), STORE=cassandra
 	@$(ENTER) test && $(WITH_FLEETS) chaos --store $(STORE) $(if $(COUNT),--count $(COUNT)) $(if $(FROM),--from $(FROM))

@@ -165,6 +165,11 @@ class Simulation:
 
     def _bring_up(self):
         typed = []
+        for host in self.world.hosts if self._missing() else ():
+            # Only its power switch proves a node gone that is out of reach, and that no run has seen as it is now.
+            is_new = host.has_foreign_file or host.former_names or host.is_confirmed_down or not self.world.record
+            if is_new and not (host.is_listed and host.is_reachable):
+                self.happen(Event("die", host.name))
         for _look in range(4 * PRINTED_COMMANDS):
             if not self._missing():
                 return
@@ -179,20 +184,25 @@ class Simulation:
                 break
             typed.append(min((offer.command for offer in ready or offers), key=typed.count))
             self.type(typed[-1])
+            if self._stop_unread_clients():
+                typed.pop()
         if missing := self._missing():
             cause = " ".join(sorted(set(re.findall(r"^orders: ([a-z]+-[a-z-]+): ", self.screen.text, re.MULTILINE))))
             raise Violation(f"nodes stay down that could serve: {cause}", ", ".join(host.name for host in missing))
+
+    def _stop_unread_clients(self):
+        """Stop the nodes out of reach whose sessions the run has refused, and return whether there were any."""
+        unread = [host for host in self.world.connected if not (host.is_listed and host.is_reachable)]
+        named = [host for host in unread if f" from 127.0.1.{host.number} " in self.screen.text]
+        for host in named:
+            self.happen(Event("stop_stray") if host is self.world.stray else Event("crash", host.name))
+        return bool(named)
 
     def _follow_advice(self):
         """Do by hand what the status says, and return whether there was something."""
         text, told = self.screen.text, len(self.story)
         if "Stop that client now" in text:
-            self.happen(Event("stop_stray"))
-        for host in self.world.hosts:
-            # Nothing but its power switch can prove a node gone that no run has seen as it is now.
-            is_new = host.has_foreign_file or host.former_names or host.is_confirmed_down or not self.world.record
-            if is_new and not (host.is_listed and host.is_reachable):
-                self.happen(Event("die", host.name))
+            self._stop_unread_clients()
         for host in (host for host in self.world.listed if host.is_reachable):
             said = " ".join(line for line in text.splitlines() if re.search(rf"{host.name}\b", line))
             if remedy := self._remedy(host, said):

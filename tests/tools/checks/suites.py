@@ -61,6 +61,12 @@ def properties(log: Log) -> None:
     _pytest(log, "properties", ["tests/unit"], 1, "-m", "hypothesis")
 
 
+def histories(log: Log) -> None:
+    """Two thousand histories of several runs, in the simulator."""
+    path = f"{os.environ['ANSIBLE_COLLECTIONS_PATH']}:{ROOT / 'tests'}"
+    log.run(sys.executable, "-m", "histories", "--count=2000", "--jobs=1", env={**os.environ, "PYTHONPATH": path})
+
+
 def store(log: Log) -> None:
     """The store and the checker of timestamps, as a real PostgreSQL and wrong histories find them."""
     _pytest(log, "store", [f"{INTEGRATION}/{name}" for name in STORE], 1, FEW)

@@ -1,0 +1,95 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The histories in which 0.5.0 let timestamps go back or left nodes down, each with the edits that take its mend out."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from .history import Command, Event, History
+
+
+class Edit(NamedTuple):
+    """A piece of code in a ``file`` below plugins/module_utils, and what stands there ``instead``."""
+
+    file: str
+    condition: str
+    instead: str = "False"
+
+
+class Case(NamedTuple):
+    history: History
+    without_mend: tuple[Edit, ...]
+
+
+def _killed(text, step, call=0):
+    return Command(text, (Event("kill", None, step, call),))
+
+
+def _case(entries, *edits):
+    return Case(History(tuple(entries)), edits)
+
+
+ONE, TWO, THREE = "orders-1", "orders-2", "orders-3"
+MIGRATE, RESUME, ABORT = Command("migrate.yml"), Command("resume.yml"), Command("abort.yml")
+RENAME = "rename_namespace.yml -e timelock_rename_to=sales"
+_UNLISTED = "planning/checks/unlisted_nodes.py"
+
+CASES = {
+    "a rename misses a node that has left the inventory": _case(
+        [MIGRATE, Event("die_and_drop", THREE), Command(RENAME), Event("come_back", THREE)],
+        Edit(_UNLISTED, "side != goal_of(service)"),
+    ),
+    "a rename is renamed back though the node that served is gone": _case(
+        [
+            MIGRATE, _killed(RENAME, "restart_others"), Event("destroy", ONE),
+            *[Command(f"abort.yml -e timelock_confirmed_down={ONE}")] * 6,
+        ],
+        Edit("planning/facts.py", "self.renaming_to is None", "not self.renamed"),
+    ),
+    "a run that goes on forgets no node": _case(
+        [
+            _killed("migrate.yml", "restart_others"), Event("isolate", ONE), Event("drop", ONE), ABORT,
+            _killed("resume.yml", "stop"), ABORT, Event("come_back", ONE),
+        ],
+        Edit(
+            "procedures/standing.py", '"nodes": sides,', '"nodes": dict(zip(known.nodes, map(sides.get, known.nodes))),'
+        ),
+    ),
+    "a held file allows nothing that is unsafe": _case(
+        [MIGRATE, _killed(RENAME, "restart_first"), Event("lose_ssh", THREE), Event("release", THREE), RESUME],
+        Edit("node/files/hold.py", "playbook not in _AS_IT_WAS", "playbook == 'reverse.yml'"),
+        Edit("node/files/hold.py", "_AS_IT_WAS[playbook]", "_AS_IT_WAS.get(playbook, 'none has its new namespace yet')"),
+        Edit("procedures/coordinator.py", "_may_be_on_old_namespace(caller, given.known)"),
+    ),
+    "a second timestamp service keeps the nodes held": _case(
+        [Command("migrate.yml", (Event("start_stray", None, "fast_forward"),)), ABORT],
+        Edit("planning/checks/second_service.py", "record.began != MIGRATE", "True"),
+    ),
+    "a rollback leaves the store closed": _case(
+        [MIGRATE, Command("reverse.yml"), Event("deploy_for_timelock", ONE)],
+        Edit("procedures/rollback.py", "not known.reverse_opens_store"),
+    ),
+    "a rollback that waits for a lost node turns around": _case(
+        [_killed("migrate.yml", "restart_others"), Command("abort.yml", (Event("lose_ssh", THREE, "quiet_stop"),))],
+        Edit("planning/facts.py", "not goes_back", "True"),
+    ),
+    "the sides outlive a run that has only taken the lock": _case(
+        [_killed("migrate.yml", "invalidate"), Event("lose_ssh", THREE), _killed("resume.yml", "prepare", 5)],
+        Edit("stores/lock.py", "claim is None", "True"),
+        Edit("planning/facts.py", "or is_untouched", ""),
+    ),
+    "a rename goes on when the only renamed node is lost": _case(
+        [MIGRATE, _killed(RENAME, "restart_others"), Event("wait"), Event("die", ONE), RESUME],
+        Edit("planning/checks/numbers.py", "max(own, other)", "own"),
+    ),
+    "a run goes on with a host that has replaced another": _case(
+        [_killed("migrate.yml", "read_back"), Event("replace", THREE)],
+        Edit(
+            _UNLISTED, "if elsewhere:",
+            'if elsewhere or (service.record.unfinished and set(service.names) - set(service.sides_on_record)):',
+        ),
+        Edit(_UNLISTED, " or not unlisted", ""),
+    ),
+}  # fmt: skip

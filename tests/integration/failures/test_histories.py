@@ -1,0 +1,128 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Histories of several runs in the simulator: those that once went wrong, and the simulator's own promises."""
+
+from __future__ import annotations
+
+import pytest
+
+from histories.controller import simulating
+from histories.history import Command, Event, History
+from histories.known import CASES, MIGRATE, ONE, RENAME, THREE, TWO
+from histories.mutants import edited
+from histories.search import Draw, replay, shrink
+from histories.simulation import Simulation
+
+
+@pytest.fixture(autouse=True)
+def _in_the_simulator():
+    with simulating():
+        yield
+
+
+def after(*entries):
+    simulation = Simulation(History(()))
+    simulation.replay(entries)
+    return simulation
+
+
+def serving(simulation):
+    world = simulation.world
+    return {host.name: host.client.configuration.namespace for host in world.hosts if world.serves(host)}
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_a_history_goes_wrong_only_without_its_mend(name):
+    history, without_mend = CASES[name]
+    finding = replay(history)
+    assert not finding, finding.story
+    with edited(without_mend):
+        assert replay(history)
+
+
+def test_the_sessions_of_a_node_that_an_earlier_hold_let_go_stop_a_rename():
+    history, without_mend = CASES["a held file allows nothing that is unsafe"]
+    with edited([edit for edit in without_mend if edit.file.endswith("hold.py")]):
+        simulation = after(*history.entries)
+    assert "kvs-session-open" in simulation.screen.text or "timelock-not-quiet" in simulation.screen.text
+    assert serving(simulation) == {THREE: "orders"}
+
+
+def test_a_node_leaves_the_record_by_its_name_only_and_the_run_says_so():
+    simulation = after(MIGRATE, Event("destroy", THREE))
+    for option in ("timelock_accept_unproven=burnt", f"timelock_confirmed_down={TWO},users-3"):
+        simulation.type(f"{RENAME} -e {option}")
+        assert simulation.screen.refused == ("inventory-changed",)
+    simulation.type(f"{RENAME} -e timelock_confirmed_down={THREE}")
+    assert f"{THREE} leaves the record" in simulation.screen.text
+    assert simulation.world.record.document["sides"]["nodes"] == {ONE: "timelock:sales", TWO: "timelock:sales"}
+
+
+def test_a_node_that_was_held_and_is_started_by_resume_is_missed_by_a_rename():
+    killed = Command(RENAME, (Event("kill", None, "fast_forward"),))
+    simulation = after(MIGRATE, killed, Event("drop", THREE), Command("abort.yml"), Event("list_again", THREE))
+    simulation.type("resume.yml")
+    assert THREE in serving(simulation)
+    simulation.replay([Event("die_and_drop", THREE), Command(RENAME)])
+    assert simulation.screen.refused == ("inventory-changed",)
+
+
+def test_printed_commands_migrate_without_a_dead_host_and_take_it_along_later():
+    simulation = after(Event("die", THREE), MIGRATE)
+    simulation.type(simulation.screen.offers[-1].command)
+    assert serving(simulation) == {ONE: "orders", TWO: "orders"}
+    simulation.replay([Event("come_back", THREE), Command("status.yml")])
+    simulation.type(simulation.screen.offers[0].command)
+    assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE), "orders")
+
+
+def test_the_third_node_is_tried_after_two_have_died_of_unrelated_causes():
+    assert serving(after(Event("break_start", ONE), Event("break_start", TWO), MIGRATE)) == {THREE: "orders"}
+
+
+def test_run_and_status_say_what_a_second_timestamp_service_puts_in_danger():
+    simulation = after(Command("migrate.yml", (Event("start_stray", None, "fast_forward"),)))
+    of_the_run = simulation.screen.text
+    simulation.type("status.yml")
+    for text in (of_the_run, simulation.screen.text):
+        assert "Stop that client now" in text and "corrupts the service's data" in text
+    assert " wrong, down " in simulation.screen.text
+
+
+@pytest.mark.parametrize("gap", [1, 25])
+@pytest.mark.parametrize("command", ["resume.yml", "reverse.yml", RENAME])
+def test_repeating_a_command_does_not_bring_a_timelock_up_that_is_behind(monkeypatch, command, gap):
+    monkeypatch.setattr("histories.simulation.check_words", lambda *_, **_named: None)  # it knows no loss of data
+    simulation = after(MIGRATE, Event("wait"), *(Event("crash", node) for node in (ONE, TWO, THREE)))
+    world = simulation.world
+    world.namespaces["orders"] = world.punches[0][1] - gap
+    for _again in range(gap + 3):
+        simulation.type(command)
+        assert simulation.screen.refused in (("timelock-behind-backup",), ("reverse-timelock-lost",))
+    simulation.replay([Event("elect"), Command(command)])
+    assert len(serving(simulation)) == 3
+
+
+def test_a_seed_always_gives_the_same_history_and_that_can_be_replayed():
+    for seed in range(5):
+        first, second = Draw(seed, {}), Draw(seed, {})
+        first.judge(), second.judge()
+        again = Simulation(first.simulation.history)
+        again.replay(first.simulation.history.entries)
+        again.recover()
+        assert first.simulation.story == second.simulation.story == again.story
+        assert first.simulation.world.highest == again.world.highest
+
+
+def test_a_failing_history_is_shrunk_and_told():
+    history, without_mend = CASES["a rollback leaves the store closed"]
+    padded = History(
+        (Command("rehearse.yml"), Event("reboot", TWO), *history.entries), options=("starts all together",)
+    )
+    with edited(without_mend):
+        finding = shrink(replay(padded))
+    assert finding.history == history
+    assert "The operator types reverse.yml." in finding.story
+    assert f"The file for TimeLock is deployed to {ONE} again." in finding.story
+    assert "Wrong: a timestamp went back." in finding.story
