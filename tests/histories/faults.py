@@ -81,7 +81,7 @@ def start_from_outside(world, host, run, is_idle=False):
 def deploy(world, host, content, run):
     """Give ``host`` a file and restart it, as configuration management does."""
     world.write(host, CONFIG, content)
-    host.client, host.has_foreign_file = None, True
+    host.client, host.has_foreign_file, host.was_deployed_to = None, True, True
     start_from_outside(world, host, run)
 
 

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The histories in which 0.5.0 let timestamps go back or left nodes down, each with the edits that take its mend out."""
+"""Histories in which 0.5.0 let timestamps go back or left nodes down, each with the edits that take its mend out."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ CASES = {
     "a held file allows nothing that is unsafe": _case(
         [MIGRATE, _killed(RENAME, "restart_first"), Event("lose_ssh", THREE), Event("release", THREE), RESUME],
         Edit("node/files/hold.py", "playbook not in _AS_IT_WAS", "playbook == 'reverse.yml'"),
-        Edit("node/files/hold.py", "_AS_IT_WAS[playbook]", "_AS_IT_WAS.get(playbook, 'none has its new namespace yet')"),
+        Edit("node/files/hold.py", "_AS_IT_WAS[playbook]", "_AS_IT_WAS.get(playbook, 'has its new namespace yet')"),
         Edit("procedures/coordinator.py", "_may_be_on_old_namespace(caller, given.known)"),
     ),
     "a second timestamp service keeps the nodes held": _case(

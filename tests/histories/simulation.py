@@ -167,7 +167,7 @@ class Simulation:
         typed = []
         for host in self.world.hosts if self._missing() else ():
             # Only its power switch proves a node gone that is out of reach, and that no run has seen as it is now.
-            is_new = host.has_foreign_file or host.former_names or host.is_confirmed_down or not self.world.record
+            is_new = host.was_deployed_to or host.former_names or host.is_confirmed_down or not self.world.record
             if is_new and not (host.is_listed and host.is_reachable):
                 self.happen(Event("die", host.name))
         for _look in range(4 * PRINTED_COMMANDS):

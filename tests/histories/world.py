@@ -95,6 +95,7 @@ class Host:
     client: Client | None = None
     former_names: tuple = ()
     is_listed: bool = True
+    was_deployed_to: bool = False
     was_unlisted: bool = False
     is_on: bool = True
     has_ssh: bool = True

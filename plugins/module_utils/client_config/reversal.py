@@ -65,9 +65,7 @@ def to_embedded(
         install_text, runtime_text, former, where, names, fenced=login is not None
     )
     if login and _login(install, root) == login.username:
-        found = f"The login {login.username} would stay: no kept file has the former one and its password in the open."
-        do = "Write the former login and its password into the file, and restart no node."
-        raise Refusal("config-invalid", found, do)
+        raise refuse_new_login(login.username)
     mode = read_config(install, runtime, version=version or None, **where).mode
     if mode not in (EMBEDDED, LEADER):
         raise unsafe(f"the outcome would take its timestamps from {mode}.")
@@ -76,6 +74,13 @@ def to_embedded(
 
 def _login(install_text: str, root: str | None) -> str | None:
     return login_of(mapping_of(find_install(parse(install_text), root).node, "keyValueService", "keyValueService"))
+
+
+def refuse_new_login(username: str) -> Refusal:
+    """Return the refusal for a file that would keep the fence's login after a rollback."""
+    found = f"The login {username} would stay: no kept file has the former one and its password in the open."
+    do = "Write the former login and its password into the file, and restart no node."
+    return Refusal("config-invalid", found, do)
 
 
 def _former_files(install_text, runtime_text, former, about: dict) -> tuple | None:

@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The operator's confirmation, by name, that a node is down (timelock_confirmed_down).
 
-Such a node leaves the service and its record if it cannot be read. If it is read and down, it takes part although no
-probe has seen it run. If it is read and runs, the confirmation counts for nothing.
+Such a node leaves the service and its record if it cannot be read or written to. Otherwise it takes part, although no
+probe has seen it run. If it is seen to run, the confirmation counts for nothing.
 """
 
 from __future__ import annotations
@@ -24,15 +24,13 @@ def with_confirmed(service: Service, named: Collection[str], left_out: Collectio
     Names of other services' nodes are ignored. ``left_out`` are nodes of this one that an earlier plan has left out.
     """
     nodes, on_record = {node.name: node for node in service.nodes}, service.sides_on_record
-    if not service.read:
-        return service
     names = {name for name in named if name in (*nodes, *on_record, *left_out)}
     names |= {name for name in on_record if name not in nodes and _is_in_reason(service, name)}
     names |= confirmed_on_record(service)
     names -= {name for name, node in nodes.items() if node.running or node.serves_unseen}
-    if not names:
+    kept = tuple(node for node in service.nodes if (node.config and not node.is_absent) or node.name not in names)
+    if not (names and any(node.config for node in kept)):
         return service
-    kept = tuple(node for node in service.nodes if node.config or node.name not in names)
     return replace(service, nodes=kept, confirmed_down=tuple(sorted({*service.confirmed_down, *names})))
 
 
@@ -50,10 +48,11 @@ def _is_in_reason(service: Service, name: str) -> bool:
 
 
 def unproved_nodes(service: Service) -> list[str]:
-    """Return the nodes that no run can prove gone: they cannot be read, or are down and were never seen to run."""
+    """Return the nodes that no run can prove gone: they are absent, or are down and were never seen to run."""
     seen = sessions_seen(service)
     unseen = [node.name for node in service.read if not (node.running or (node.was_seen and node.name in seen))]
-    return [*(node.name for node in service.nodes if not node.probe), *unlisted_sides(service), *unseen]
+    absent = [node.name for node in service.nodes if (node.is_absent or not node.probe) and not node.running]
+    return list(dict.fromkeys([*absent, *unlisted_sides(service), *unseen]))
 
 
 def describe_confirmed(confirmed: Collection[str], nodes: Collection[str]) -> str:

@@ -38,6 +38,9 @@ def read(caller: Coordinator, given: Given) -> Bound:
     bound.store = timestamp_info(caller, kvs=known.kvs)
     checks.require_within_limit(given.plan, seconds_down(known), known.window_limit)
     ts = checks.ts_of(given.plan, bound.store)
+    if given.plan.bound not in (None, ts):
+        # Mostly an election during the stop has taken that block. But so may a client that came after the check.
+        prove_alone(caller, given)
     bound.ts, bound.ts_above = str(ts), str(ts + 1)
     changes: Document = {"numbers": {"bound": bound.ts}, **sides_to_record(given)}
     update_record(caller, known, changes, kvs_identity=bound.store["identity"])

@@ -9,7 +9,9 @@ from __future__ import annotations
 from dataclasses import replace
 
 from ...bound import ACTIVE, out_of_range, parse_number
+from ...client_config.reversal import refuse_new_login
 from ...client_config.versions import parse_version
+from ...look import fault_of
 from ...refusal import Refusal
 from ..checks import (
     configuration_checks,
@@ -127,7 +129,7 @@ def timestamp_source(service: Service, course: Course) -> list:
         return []
     going_on = service.record.began == REVERSE
     if service.invalidated:
-        return _old_configuration(service, course)
+        return _old_configuration(service, course) + _logins_that_would_stay(service, course)
     if service.live and service.on_timelock:
         return [timestamp_source_checks.refuse_live_bound(service, None if going_on else _AS_STATUS_SAYS)]
     if service.state == ACTIVE and service.whole and not (is_back(service) or going_on):
@@ -160,6 +162,17 @@ def _old_configuration(service: Service, course: Course) -> list:
             has_model = len(_without_former_file(service)) < len(service.read)
             found.append(Refusal("config-missing", _NO_COPY.format(node.name), _COPY_ONE if has_model else _NO_FORMER))
     return found
+
+
+def _logins_that_would_stay(service: Service, course: Course) -> list[Refusal]:
+    """Return what a look for the rollback would refuse. The status weighs a rollback without such a look."""
+    new = (service.store.get("fence") or {}).get("new")
+    nodes = [node for node in service.read if node.name not in course.left_out and not node.facts["problems"]]
+    return [
+        node.refusal(fault_of(refuse_new_login(new)))
+        for node in nodes
+        if new and node.own_mode == TIMELOCK and node.config["login"] == new and not node.config["former"]
+    ]
 
 
 def timelock(service: Service, course: Course) -> list:
