@@ -12,4 +12,5 @@ action_groups:
     - kvs_sessions_info
     - timestamp_info
     - timestamp_invalidate
+    - timestamp_open
     - timestamp_restore

@@ -190,15 +190,6 @@ def test_of_two_runs_that_have_read_the_same_record_only_the_first_takes_the_loc
     assert refused(store.note, Guard("quick", 1), {"x": 1}, False).code == "operator-lock-lost"
 
 
-def test_a_guarded_bound_is_invalidated_by_nobody_until_it_is_opened(place, opened):
-    store = opened(place.kvs)
-    store.invalidate(V, None)
-    assert refused(store.open_up, None).code == "bound-moved"
-    assert store.restore(W, None, guarded=True).after.guarded
-    assert refused(store.invalidate, W, None).code == "bound-ambiguous"
-    assert store.open_up(None).after.state == "active"
-
-
 def test_a_backup_in_the_wrong_place_is_brought_to_its_place_if_it_is_the_one_that_was_read(place, opened):
     place.cells = {LIVE: INVALID}
     assert refused(opened(place.kvs).repair, V, None).code == "bound-unreadable"

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 
 import yaml
@@ -13,9 +14,12 @@ from lab.kubernetes.cluster import OPERATOR
 from lab.kubernetes.pod import INSTALL, TRUST_STORE
 from lab.kubernetes.shape import Shape
 from support.databases.documented_rights import PAGE
-from support.fleets.workloads import cluster, lab, workloads
+from support.fleets.fleet import ACTIVE, wait_for
+from support.fleets.workloads import await_timestamps, cluster, lab, workloads
 
 __all__ = ["cluster", "lab"]
+
+CLOSED = "last_allocated column still exists"
 
 
 def _grant_the_documented_role(workload) -> None:
@@ -32,6 +36,14 @@ def _besides_the_migrations_keys(text: str) -> dict:
         document["atlasdb"].pop(key, None)
     document["atlasdb-runtime"].pop("timelockRuntime", None)
     return document
+
+
+def _logs_of_failed_pods(workload) -> str:
+    return "".join(
+        workload.kubectl("logs", pod["metadata"]["name"])
+        for pod in workload.pods()
+        if any(status["restartCount"] for status in pod["status"].get("containerStatuses", []))
+    )
 
 
 def test_a_deployment_is_planned_comes_back_from_a_failed_start_is_migrated_and_rolled_back(cluster, lab, tmp_path):
@@ -53,6 +65,7 @@ def test_a_deployment_is_planned_comes_back_from_a_failed_start_is_migrated_and_
 
         assert not run.ok and run.verdict[0].startswith(f"{workload.name}: failed, and is up"), run.tail
         assert f"The trust store cannot be read: {TRUST_STORE}" in " ".join(run.verdict), run.tail
+        assert CLOSED in run.output.rpartition("PLAY RECAP")[2], run.tail
         services.assert_as_before()
 
         workload.trust_store.write_bytes(trusted)
@@ -71,3 +84,14 @@ def test_a_deployment_is_planned_comes_back_from_a_failed_start_is_migrated_and_
         services.assert_as_before()
         assert workload.get(workload.unit)["spec"] == spec
         assert workload.settings.password not in services.told()
+
+        # The chart still has the file for TimeLock, and is deployed again.
+        serving = [pod["metadata"]["name"] for pod in workload.pods()]
+        patched = json.dumps({"data": {INSTALL: new}})
+        workload.kubectl("patch", workload.source, "--patch-file=/dev/stdin", given=patched)
+        workload.kubectl("rollout", "restart", workload.unit)
+
+        wait_for(lambda: CLOSED in _logs_of_failed_pods(workload), "the failure of the new pod", 600)
+        assert await_timestamps(workload, serving) == {"leader"} and services.store(workload)[0] == ACTIVE
+        services.assert_clean()
+        print("XXX", services.play("status.yml").said())

@@ -536,7 +536,7 @@ GUARDS = {
     ),
     "a_store_is_opened_only_when_every_node_serves": Guard(
         "operations/timestamp_restore.py", "require_each(SERVING, proofs.nodes",
-        f"{EFFECTS}::test_a_store_is_opened_only_when_every_node_serves_and_is_not_invalidated_before",
+        f"{EFFECTS}::test_a_store_is_opened_only_when_every_node_serves",
         "require_each(SERVING, []",
     ),
     "no_bound_is_moved_under_nodes_that_may_run": Guard(
@@ -645,6 +645,11 @@ GUARDS = {
     ),
     "a_live_bound_is_guarded_until_all_nodes_serve": Guard(
         "procedures/rollback.py", "guarded=True", STEPS, "guarded=False",
+    ),
+    "a_rollback_leaves_the_store_closed": Guard("procedures/rollback.py", "not known.reverse_opens_store", STEPS),
+    "a_raise_leaves_the_store_closed": Guard("stores/cassandra/store.py", "guarded or state.guarded", STEPS, "guarded"),
+    "a_closed_store_is_opened_for_a_client_only_at_ts": Guard(
+        "operations/timestamp_open.py", "number != expected", STEPS,
     ),
     "a_bound_is_raised_if_timelock_has_come_near": Guard(
         "procedures/rollback.py", "if raise_to is not None:", STEPS, "if False:",

@@ -36,7 +36,7 @@ def a_backup_where_an_old_manual_procedure_put_it(store: CassandraByHand, _varia
 
 def a_backup_beside_a_live_bound(store: CassandraByHand, _variables: dict) -> str:
     store.set(OLD_TS, encode(7))
-    return "7"
+    return "no rollback on record"
 
 
 def an_invalidated_bound_without_a_backup(store: CassandraByHand, _variables: dict) -> str:

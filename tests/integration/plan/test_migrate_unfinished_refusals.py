@@ -208,6 +208,31 @@ def test_a_bound_that_went_down_is_raised_by_hand_once_the_lock_of_the_dead_run_
     assert (service.nodes[0].mode(), service.nodes[0].health()) == ("timelock", None)
 
 
+@pytest.mark.refuses("invalidated-after-rollback")
+def test_the_runbook_opens_a_closed_store_and_ends_the_alarm_at_its_clients_own_migration(lab, tmp_path):
+    section = "Back to embedded timestamps"
+    with fleet(lab, tmp_path, 1) as services:
+        (service,), (node,) = services.services, services.nodes
+        services.set(timelock_quiet_seconds=1)
+        services.migrate()
+        assert services.play("reverse.yml").ok
+        opened = _by_hand(services, service, tmp_path, _of_the_runbook(section, "timestamp_restore"))
+        assert opened.ok, opened.tail
+        node.stop()
+        by_hand.switch_to_timelock(lab, node)
+        node.start()
+        node.wait_healthy()
+        before = services.look_at(service)
+        status = services.play("status.yml")
+        assert not status.ok and "see invalidated-after-rollback" in status.output, status.tail
+        assert services.look_at(service) == before
+        recorded = _by_hand(services, service, tmp_path, _of_the_runbook(section, "handover_record"))
+        assert recorded.ok, recorded.tail
+        status = services.play("status.yml")
+        assert status.ok, status.tail
+        services.assert_migrated()
+
+
 def _of_the_runbook(section: str, module: str) -> list[dict]:
     """The tasks with the module that stand in a section of the runbook."""
     text = (playbooks.ROOT / "docs/runbook.md").read_text().partition(f"\n## {section}\n")[2].partition("\n## ")[0]
@@ -217,7 +242,7 @@ def _of_the_runbook(section: str, module: str) -> list[dict]:
 
 def _by_hand(services: Fleet, service: Service, folder: Path, tasks: list[dict]) -> Run:
     """A playbook of one's own with these tasks, which name the service's store."""
-    (kept,) = service.nodes[0].config_path.parent.glob(".install.yml.timelock-kept-*")
+    kept = min(service.nodes[0].config_path.parent.glob(".install.yml.timelock-kept-*"), key=os.path.getsize)
     kvs = read_config(kept.read_text(), None, version=service.settings.version).kvs
     for task in tasks:
         (options,) = (task[key] for key in task if key.startswith("atlasdb.timelock."))

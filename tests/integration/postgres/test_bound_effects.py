@@ -59,14 +59,14 @@ def test_a_bound_is_made_live_only_with_this_runs_proof_that_every_node_is_confi
         ):
             assert restore(handover, check_mode, **asked, node_proofs=proofs)["code"] == code
         live = restore(handover, check_mode, **asked, node_proofs=of_nodes(handover, CONFIGURED))
-        assert state(live) == (True, "ambiguous", ABOVE, True)
-    assert state(restore(handover, guarded=True)) == (False, "ambiguous", ABOVE, True)
+        assert state(live) == (True, "active", ABOVE, True)
+    assert state(restore(handover, guarded=True)) == (False, "active", ABOVE, True)
 
 
-def test_a_store_is_opened_only_when_every_node_serves_and_is_not_invalidated_before(database, handover):
+def test_a_store_is_opened_only_when_every_node_serves(database, handover):
     invalidate(handover)
     restore(handover, **handover.proofs(), guarded=True, node_proofs=of_nodes(handover, CONFIGURED))
-    assert invalidate(handover, check_mode=True)["code"] == "bound-ambiguous"
+    assert invalidate(handover, check_mode=True)["code"] == "bound-moved"
     serving = of_nodes(handover, SERVING)
     for check_mode in (True, False):
         for wrong, code in (
@@ -78,6 +78,17 @@ def test_a_store_is_opened_only_when_every_node_serves_and_is_not_invalidated_be
             assert restore(handover, check_mode, **wrong)["code"] == code
         assert state(restore(handover, check_mode, node_proofs=serving)) == (True, "active", ABOVE, False)
     assert database.run("SELECT * FROM _timestamp") == [(ABOVE,)]
+
+
+def test_a_raise_leaves_a_store_closed(handover):
+    invalidate(handover)
+    restore(handover, **handover.proofs(), guarded=True, node_proofs=of_nodes(handover, CONFIGURED))
+    assert state(restore(handover, raise_only=True)) == (False, "active", ABOVE, True)
+    for number, raise_only in ((ABOVE + 1, True), (ABOVE + 2, False)):
+        asked = {"at_least": str(number), "raise_only": raise_only}
+        assert restore(handover, **asked)["code"] == "proof-missing"
+        for check_mode in (True, False):
+            assert state(restore(handover, check_mode, **asked, **handover.proofs())) == (True, "active", number, True)
 
 
 def test_a_rollback_does_not_move_a_bound_that_embedded_nodes_may_use(handover):

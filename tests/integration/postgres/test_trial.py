@@ -14,7 +14,7 @@ from support.databases.fence_logins import as_superuser
 from support.databases.store_contract import V
 from support.databases.stores import opened, refused
 from support.fleets.fleet import fleet, lab
-from support.fleets.steps_here import Run, begun, world
+from support.fleets.steps_here import Run, after_a_rollback, begun, world
 
 __all__ = ["lab", "opened", "world"]
 
@@ -75,6 +75,7 @@ OF_THE_WAY_BACK = {
 def test_what_hinders_only_a_rollback_refuses_that_and_warns_a_migration(world, database, way, obstacle):
     statements, tried, words = OF_THE_WAY_BACK[obstacle]
     run = begun(world, way, "prepare")
+    run.known["reverse_opens_store"] = True
     column = "last_allocated" if way == "migrate" else "legacy_last_allocated"
     database.run_as_superuser(*(one.replace("%s", column) for one in statements))
     before = database.run("TABLE _timestamp")
@@ -98,9 +99,21 @@ def test_what_hinders_only_a_rollback_refuses_that_and_warns_a_migration(world, 
 def test_a_run_is_refused_only_for_what_it_cannot_do_without(world, database, way, plan, trigger, code):
     run = begun(world, way, "prepare")
     run.plan.update(plan)
+    run.known["reverse_opens_store"] = True
     database.run_as_superuser(*trigger)
     result = trial_of(run)
     assert result.get("code") == code and "frozen" in (result.get("found") or result["cautions"])
+
+
+@real
+def test_a_closed_store_whose_column_cannot_be_dropped_refuses_each_migration_and_no_rollback(world, database):
+    database.run_as_superuser(*event_trigger("sql_drop"))
+    run = after_a_rollback(world, "migrate", "prepare")
+    for migration, login in (("manual", None), ("automated", None), ("automated", "postgres")):
+        run.plan["migration"], run.known["kvs"] = migration, {**world.kvs, "service_user": login}
+        result = run.take("prepare")
+        assert result.get("code") == "kvs-rejected" and "DROP COLUMN" in result["found"], result
+    assert world.store()["guarded"]
 
 
 @real
@@ -186,9 +199,10 @@ def test_a_service_whose_database_rejects_the_change_is_not_stopped(lab, tmp_pat
             assert (services.look_at(service), sorted(lab.processes())) == before
             as_superuser(lab, service, "ALTER EVENT TRIGGER frozen DISABLE")
 
+        services.set(timelock_reverse_opens_store=True)
         against_drops = "CREATE EVENT TRIGGER kept ON sql_drop EXECUTE FUNCTION freeze_it()"
         as_superuser(lab, service, *event_trigger(), against_drops)
         assert_refused("migrate.yml")
-        assert "no run could end a rollback" in " ".join(services.migrate().output.split())
+        assert "no run could open the store" in " ".join(services.migrate().output.split())
         assert_refused("reverse.yml")
         services.assert_migrated()

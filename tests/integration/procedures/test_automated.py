@@ -12,7 +12,7 @@ import pytest
 from lab import by_hand
 from lab.callback.breakpoints import moment_of
 from lab.service import Service
-from support.faults.kills import kill_at, moments_of
+from support.faults.kills import kill_at, kill_before, kill_past, moments_of, rare_effects
 from support.fleets.fleet import ACTIVE, AUTOMATED_STEPS, EACH_STORE, INVALIDATED, POSTGRES, Fleet, fleet, lab
 
 __all__ = ["lab"]
@@ -110,10 +110,16 @@ def test_a_service_is_put_back_when_its_time_is_used_up_before_its_client_is_sta
 
 
 @pytest.mark.long("kills")
+@pytest.mark.kills_at("Open the store if a rollback has closed it")
 def test_automated_runs_killed_past_each_effect_leave_what_the_next_one_finishes(lab, tmp_path):
-    """The steps before the client's start are those of any migration."""
+    """The steps before the client's start are those of any migration. A rollback has closed the store."""
+    (opening,) = (effect for effect in rare_effects("own_migration") if effect.module == "timestamp_open")
     with fleet(lab, tmp_path, 2) as services:
-        _automate(services)
+        _automate(services, timelock_quiet_seconds=1)
+        services.migrate()
+        assert services.play("reverse.yml").ok
+        for kill in (kill_before, kill_past):
+            kill(services, "migrate.yml", opening)
         for moment in moments_of(AUTOMATED_STEPS[AUTOMATED_STEPS.index("own_migration") :]):
             kill_at(services, "migrate.yml", moment)
         services.migrate()

@@ -17,6 +17,7 @@ import re
 import secrets
 import shutil
 import threading
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
@@ -25,7 +26,8 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.run import journa
 from lab import by_hand
 from lab.layout import POSTGRES
 from lab.node.store import INITIAL_BOUND
-from lab.service import Service
+from lab.service import Node, Service
+from procedures.test_reverse import REFUSED
 from support.fleets.fleet import ACTIVE, CASSANDRA, INVALIDATED, STEPS, STORES, Fleet, Run, fleet, lab
 from support.tls.tls_parts import Authority, key_store
 
@@ -132,15 +134,32 @@ def story(lab, tmp_path_factory):
 
         told.reports = shutil.copytree(services.reports, services.inventory.with_name("reports-until-here"))
 
+        for_timelock = {service.nodes[1]: _read_files(service.nodes[1]) for service in services.services}
         play("back", "reverse.yml")
         told.report_back = services.report()
         told.stores_back = {service: services.store(service) for service in services.services}
         told.files_back = {node: node.config_path.read_bytes() for node in services.nodes}
         told.modes_back = services.modes()
-        play("back again", "reverse.yml")
+        play("back again", "reverse.yml", "-e", "timelock_reverse_opens_store=true")
+        told.deployed_again = {node: _start_with(node, files, told.log.parent) for node, files in for_timelock.items()}
         services.await_more_timestamps()
         play("forward", "migrate.yml")
         yield told
+
+
+def _read_files(node: Node) -> dict[Path, bytes]:
+    return {path: path.read_bytes() for path in (node.config_path, node.runtime_path) if path}
+
+
+def _start_with(node: Node, files: dict[Path, bytes], folder: Path) -> tuple[int, str]:
+    """Deploy ``files`` for one further start of the node. Returns its exit status and its log."""
+    before, log = _read_files(node), folder / f"{node.name}.log"
+    for path, content in files.items():
+        path.write_bytes(content)
+    status = node.start_with(node.config_path, log).wait(300)
+    for path, content in before.items():
+        path.write_bytes(content)
+    return status, log.read_text()
 
 
 def _document(services: Fleet, service: Service) -> dict | None:
@@ -371,6 +390,14 @@ def test_a_report_of_the_way_back_says_what_was_done_and_nothing_of_a_migration(
 def test_another_way_back_changes_nothing(story):
     assert story.runs["back again"].ok, story.runs["back again"].tail
     assert story.runs["back again"].changed == {}
+    assert "timelock_reverse_opens_store does not open it" in story.runs["back again"].verdict[-1]
+
+
+def test_a_start_with_the_file_for_timelock_fails_after_the_rollback_as_its_last_lines_say(story):
+    for node, (status, log) in story.deployed_again.items():
+        error = REFUSED[node.service.store]
+        assert status == 1 and error in log, log
+        assert any(line.startswith(node.service.name) and error in line for line in story.runs["back"].verdict)
 
 
 def test_they_go_forward_again_and_no_timestamp_ever_went_back(story):

@@ -184,7 +184,7 @@ def test_a_service_that_was_taken_back_and_then_invalidated_by_hand_is_repaired(
         (service,) = services.services
         services.set(timelock_quiet_seconds=1)
         services.migrate()
-        assert services.play("reverse.yml").ok
+        assert services.play("reverse.yml", "-e", "timelock_reverse_opens_store=true").ok
         services.await_more_timestamps()
         rest(services, service)
         line = _status(services, service)

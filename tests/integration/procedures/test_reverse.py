@@ -34,7 +34,7 @@ PROOF_SECONDS = 30
 
 
 REFUSED = {POSTGRES: "last_allocated column still exists", CASSANDRA: "both backup and active timestamp bounds"}
-"""What a client says whose own migration does not go on with a store that is on its way back."""
+"""What a client says whose own migration does not go on with a closed store."""
 
 
 @pytest.mark.long("faults")
@@ -165,7 +165,7 @@ def test_a_way_back_whose_nodes_were_long_in_stopping_and_in_starting_proves_aga
     """
     stopped = moment_of("before", "quiet_stop", LOOKING)
     with fleet(lab, tmp_path, 2) as services, contextlib.ExitStack() as ending:
-        services.set(timelock_max_proof_age=PROOF_SECONDS, timelock_quiet_seconds=1)
+        services.set(timelock_max_proof_age=PROOF_SECONDS, timelock_quiet_seconds=1, timelock_reverse_opens_store=True)
         services.migrate()
         run = services.begin("reverse.yml", breakpoints=(stopped, STARTED))
         ending.callback(run.kill)
@@ -268,12 +268,12 @@ def test_a_bound_that_timelock_comes_near_to_meanwhile_is_raised(lab, tmp_path, 
 
 @pytest.mark.long("kills")
 @pytest.mark.kills_at("Read it back, and raise it where TimeLock has come near to it meanwhile")
+@pytest.mark.kills_at("Leave the store closed, or open it if that is wanted")
 def test_a_bound_that_timelock_comes_past_under_nodes_that_serve_is_raised_once_they_are_stopped(lab, tmp_path):
     """By elections of TimeLock's leader, say; while the bound is guarded, and when it is open again already."""
-    opening = "Open the store for a later migration, now that every node serves on it"
-    opened = moment_of("after", "reverse_report", opening)
+    (opened,) = (effect.moment("after") for effect in rare_effects("reverse_report"))
     with fleet(lab, tmp_path, 2) as services:
-        services.set(timelock_quiet_seconds=1)
+        services.set(timelock_quiet_seconds=1, timelock_reverse_opens_store=True)
         services.migrate()
         (service,) = services.services
         for moment in ("begin-reverse_start_others", opened):

@@ -19,7 +19,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
 
 from support.databases.store_contract import V, take
-from support.fleets.steps_here import BLOCK, MARGIN, NODES, WAYS, Run, begun, world
+from support.fleets.steps_here import BLOCK, MARGIN, NODES, WAYS, Run, after_a_rollback, begun, world
 
 __all__ = ["world"]
 
@@ -108,6 +108,7 @@ def test_no_step_follows_a_task_that_has_failed_on_a_node(world, way, step, task
 )  # fmt: skip
 def test_a_run_that_has_lost_its_lock_goes_no_further(world, way, step):
     run = begun(world, way, step)
+    run.known["reverse_opens_store"] = True
     with closing(open_store(world.kvs)) as store:
         take(store, "another", run.guard.run_id)
     assert_refuses(run, step, "operator-lock-lost")
@@ -401,6 +402,51 @@ def test_a_live_bound_is_guarded_until_all_serve_and_is_raised_once_if_timelock_
     world.counters["orders"] += MARGIN
     once_after(run, "timestamp_restore", lambda: take(open_store(world.kvs), "another", run.guard.run_id))
     assert run.take("reverse_raise").get("code") == "operator-lock-lost"
+
+
+@pytest.mark.parametrize("opens", [False, True])
+def test_a_rollback_opens_the_store_only_if_that_is_wanted(world, opens):
+    run = begun(world, "reverse", "lock")
+    run.known["reverse_opens_store"] = opens
+    run.until()
+    assert (world.store()["state"], world.store()["guarded"]) == ("active", not opens)
+
+
+@at("migrate invalidate", "automated open_for_client")
+def test_a_migration_keeps_a_store_closed_until_no_node_can_be_put_back(world, way, step):
+    run = after_a_rollback(world, way, step)
+    assert world.store()["guarded"] and on_record(world, "own_migration") == (way == "automated",)
+    run.until()
+    assert numbers(world) == ("invalidated", None, run.plan["bound"])
+
+
+def test_a_rehearsal_and_a_put_back_after_a_lost_answer_leave_a_store_closed(world):
+    after_a_rollback(world, "rehearse", None)
+    run = Run(world, "migrate").until("invalidate")
+    assert run.take("put_back", failure={"step": "invalidate", "fate_unknown": True})["way"] == "back"
+    assert world.store()["guarded"] and world.store()["bound"] > run.plan["bound"]
+
+
+@pytest.mark.parametrize(
+    ("spoil", "code"),
+    [
+        (lambda run: run.world.take_block(), "bound-moved"),
+        (lambda run: run.given["read_back"]["proofs"].pop(0), "proof-missing"),
+        (lambda run: run.given["read_back"]["timelock_proof"].update(fresh_timestamp=V), "timelock-behind"),
+        (lambda run: take(open_store(run.world.kvs), "another", run.guard.run_id), "operator-lock-lost"),
+    ],
+)
+def test_a_store_is_opened_for_a_client_only_with_the_proofs_of_an_invalidation(world, spoil, code):
+    run = after_a_rollback(world, "automated", "open_for_client")
+    spoil(run)
+    assert_refuses(run, "open_for_client", code)
+    assert world.store()["guarded"]
+
+
+def test_an_opening_takes_no_late_invalidation_back(world):
+    run = after_a_rollback(world, "automated", "open_for_client")
+    open_store(world.kvs).invalidate(run.plan["bound"], run.guard)
+    assert not run.take("open_for_client").get("failed") and world.store()["state"] == "invalidated"
 
 
 def test_a_rollback_waits_for_the_first_block_of_a_slow_node(world):

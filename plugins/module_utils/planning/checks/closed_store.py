@@ -13,6 +13,7 @@ from ...refusal import Refusal
 from ..course import MIGRATE, MIGRATED, RENAMED, REVERSE, REVERSED, Course
 from ..facts import Findings, Service
 from .client_migration import AUTOMATED, unsuitable
+from .manual_migration import needed_repair
 
 CLOSED = "its store is closed"
 """The prefix of the note on such a store."""
@@ -74,8 +75,11 @@ def note_closed(service: Service, _course: Course) -> Findings:
 
 
 def find_unrecorded_invalidation(service: Service) -> list[Refusal]:
-    """Return an alarm for an invalidation that follows a rollback. A run would have recorded its intent before."""
-    if not service.invalidated or service.record.unfinished or not _was_rolled_back(service):
+    """Return an alarm for an invalidation that follows a rollback. A run would have recorded its intent before.
+
+    One by hand that no client has followed to TimeLock is left to the repair.
+    """
+    if not service.invalidated or service.record.unfinished or not _was_rolled_back(service) or needed_repair(service):
         return []
     found = (
         f"{service.name} was rolled back, and its store has been invalidated since, by no run on record. If a node has"

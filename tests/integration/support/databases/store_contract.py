@@ -12,7 +12,12 @@ from collections.abc import Callable
 from typing import Protocol
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import LARGEST_BOUND
+from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import (
+    ACTIVE,
+    INVALIDATED,
+    LARGEST_BOUND,
+    StoreState,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import INVALIDATE, OPEN, RESTORE, Trial
@@ -138,6 +143,26 @@ class Contract:
         assert refusal.code == "bound-moved"
         assert "not made live again" in refusal.found
         assert place.everything() == before
+
+    def test_a_closed_store_stays_closed_until_it_is_invalidated(self, place, opened):
+        store = opened(place.kvs)
+        store.invalidate(V, None)
+        assert store.restore(W, None, guarded=True).after == StoreState(ACTIVE, bound=W, guarded=True)
+        before = place.everything()
+        for changes in ((INVALIDATE, RESTORE, OPEN), (OPEN, INVALIDATE, RESTORE, OPEN)):
+            assert store.try_changes(Trial(changes, 2 * W)) is None
+        assert refused(store.invalidate, V, None).code == "bound-moved"
+        assert place.everything() == before
+        assert store.restore(W + 1, None, raise_only=True).after == StoreState(ACTIVE, bound=W + 1, guarded=True)
+        assert store.invalidate(W + 1, None).after == StoreState(INVALIDATED, backup=W + 1)
+
+    def test_only_a_live_bound_is_opened_and_it_keeps_its_number(self, place, opened):
+        store = opened(place.kvs)
+        store.invalidate(V, None)
+        assert refused(store.open_up, None).code == "bound-moved"
+        store.restore(W, None, guarded=True)
+        assert store.open_up(None).after == StoreState(ACTIVE, bound=W)
+        assert not store.open_up(None).changed
 
     def test_a_bound_without_headroom_is_not_restored(self, place, opened):
         store = opened(place.kvs)

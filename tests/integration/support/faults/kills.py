@@ -46,6 +46,9 @@ RARE = {
     ("reverse_start_others", "Switch the configuration, start the node, and prove that it serves"),
     # Where somebody uses TimeLock at that very moment.
     ("reverse_restore", "Read it back, and raise it where TimeLock has come near to it meanwhile"),
+    # With timelock_reverse_opens_store, and after a rollback without it.
+    ("reverse_report", "Leave the store closed, or open it if that is wanted"),
+    ("own_migration", "Open the store if a rollback has closed it"),
     # Where nobody knows whether the store is invalidated.
     (PUT_BACK, "Choose what to do, and raise the bound where an invalidation may still be under way"),
 }

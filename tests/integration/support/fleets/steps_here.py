@@ -37,7 +37,7 @@ NODES = ["n1", "n2"]
 BLOCK, MARGIN = 1_000_000, 1000
 WAYS = {
     "migrate": "lock prepare staged gone read fast_forward invalidate read_back restart_first report",
-    "automated": "lock prepare read fast_forward let_migrate migrated report",
+    "automated": "lock prepare read fast_forward let_migrate open_for_client migrated report",
     "reverse": "lock prepare quiet_stop reverse_restore reverse_raise reverse_start_first reverse_start_others"
     " reverse_open reverse_report",
     "rename": "lock prepare quiet_stop rename_read fast_forward rename_read_back restart_first report",
@@ -221,6 +221,7 @@ class Run(Caller):
     def _let_first_node_work(self, step: str) -> None:
         if step == "migrated":
             with closing(open_store(self.world.kvs)) as store:
+                assert not store.read().guarded, "A client refuses a closed store."
                 store.invalidate(store.read().bound, self.guard)
         if step in ("restart_first", "migrated"):
             self.world.take_timestamp(self.known["namespace"])
@@ -246,4 +247,10 @@ def begun(world: World, way: str, step: str) -> Run:
     """A run that has come to ``step``, of a service that was migrated before if the ``way`` needs that."""
     if way in ("reverse", "rename", "new_list"):
         Run(world, "migrate").until()
+    return Run(world, way).until(step)
+
+
+def after_a_rollback(world: World, way: str, step: str | None) -> Run:
+    """A run that has come to ``step``, on a store that a rollback has left closed."""
+    begun(world, "reverse", "lock").until()
     return Run(world, way).until(step)

@@ -22,7 +22,7 @@ ON, BACK, REFUSED = "goes on", "puts the others back", "is refused"
 
 
 def live(**more):
-    return fleets.store(state="ambiguous", code="bound-ambiguous", reason="Guarded.", guarded=True, **more)
+    return fleets.store(guarded=True, **more)
 
 
 def noted(*sides, **more):

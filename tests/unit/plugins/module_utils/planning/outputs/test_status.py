@@ -130,13 +130,13 @@ def test_nodes_that_are_held_by_a_lost_run_are_to_be_migrated_once_somebody_says
 
 @pytest.mark.parametrize(("guarded", "alarming"), [(False, ["orders"]), (True, [])])
 def test_a_number_that_may_be_an_old_one_must_not_be_under_nodes_that_serve(guarded, alarming):
-    both = {"state": "ambiguous", "bound": 3_000_001, "code": "bound-ambiguous", "reason": "Both.", "guarded": guarded}
+    both = {"guarded": True} if guarded else {"state": "ambiguous", "code": "bound-ambiguous", "reason": "Both."}
     assert now(fleets.store(**both), LISTED)[1]["alarming"] == alarming
     assert now(fleets.store(**both), LISTED, running=False)[1]["alarming"] == []
 
 
 def test_a_bound_that_looks_like_one_of_a_way_back_and_is_none_is_held_against_what_is_on_record():
-    both = {"state": "ambiguous", "bound": 3_000_001, "backup": 2_000_000, "code": "bound-ambiguous", "reason": "Both."}
+    both = {"bound": 3_000_001}
     numbers = {"bound": "2000000", "fresh": "20000000"}
     ended = fleets.record(unfinished=False, holder=None, numbers=numbers)
     status, told = now(fleets.store(**both, guarded=True, record=ended), LISTED)

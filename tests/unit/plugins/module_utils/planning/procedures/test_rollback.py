@@ -14,7 +14,7 @@ from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planni
 
 BACKUP = 5_000_000
 MIGRATED = {"state": "invalidated", "bound": None, "backup": BACKUP}
-GUARDED = {"state": "ambiguous", "bound": 9_000_000, "guarded": True, "code": "bound-ambiguous", "reason": "Both."}
+GUARDED = {"bound": 9_000_000, "guarded": True}
 BEGUN = {
     "epoch": 3, "holder": None, "unfinished": True, "direction": "reverse", "namespace": "orders",
     "servers": fleets.SERVERS,

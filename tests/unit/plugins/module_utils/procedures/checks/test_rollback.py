@@ -43,7 +43,7 @@ def test_a_timelock_that_is_below_what_was_given_out_has_lost_it(known):
 
 
 def given_back(fresh="15000000", raised=None, planned=None, **store):
-    store = {"state": "ambiguous", "guarded": True, "bound": 20_000_000, "record": None, **store}
+    store = {"state": "active", "guarded": True, "bound": 20_000_000, "record": None, **store}
     store["record"] = store["record"] or {"epoch": 3, "holder": {"run_id": "run"}}
     return judged(
         "given_back",

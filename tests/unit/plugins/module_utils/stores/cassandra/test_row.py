@@ -144,7 +144,7 @@ def test_an_emptied_backup_is_compared_as_empty():
 
 def test_a_backup_below_the_live_bound_guards_it_and_the_same_number_does_not():
     guarded = classify("t", rows(encode(W), encode(V)))
-    assert (guarded.state, guarded.code, guarded.bound, guarded.backup) == (AMBIGUOUS, "bound-ambiguous", W, V)
+    assert (guarded.state, guarded.code, guarded.bound, guarded.backup) == (ACTIVE, None, W, None)
     assert guarded.guarded and W > V
     assert not classify("t", rows(encode(V), encode(V))).guarded
 

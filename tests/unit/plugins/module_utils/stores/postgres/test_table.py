@@ -50,7 +50,7 @@ def test_a_number_is_only_reported_when_there_is_exactly_one_and_it_is_that_one(
     if state.guarded:
         (row,) = rows
         assert (row[columns.index(LIVE)], row[columns.index(LEGACY)]) == (state.bound, None)
-        assert state.code == "bound-ambiguous"
+        assert (state.state, state.code) == ("active", None)
         return
     if reported is None:
         assert state.code
@@ -77,7 +77,7 @@ def test_one_row_with_a_good_number_is_active_or_invalidated(number, column, as_
 def test_a_second_column_without_a_value_guards_a_live_bound_and_any_other_is_ambiguous():
     def guarded(columns, *rows):
         state = classify("t", columns, rows)
-        assert (state.state, state.code) == ("ambiguous", "bound-ambiguous")
+        assert (state.state, state.code) == (("active", None) if state.guarded else ("ambiguous", "bound-ambiguous"))
         return state.bound if state.guarded else None
 
     assert guarded([LIVE, LEGACY], (7, None)) == 7
