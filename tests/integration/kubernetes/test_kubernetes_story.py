@@ -38,12 +38,11 @@ def _besides_the_migrations_keys(text: str) -> dict:
     return document
 
 
-def _logs_of_failed_pods(workload) -> str:
-    return "".join(
-        workload.kubectl("logs", pod["metadata"]["name"])
-        for pod in workload.pods()
-        if any(status["restartCount"] for status in pod["status"].get("containerStatuses", []))
-    )
+def _logs(workload) -> str:
+    try:
+        return workload.kubectl("logs", f"--selector=app={workload.name}", "--tail=-1")
+    except RuntimeError:
+        return ""  # a container has not started yet
 
 
 def test_a_deployment_is_planned_comes_back_from_a_failed_start_is_migrated_and_rolled_back(cluster, lab, tmp_path):
@@ -91,7 +90,6 @@ def test_a_deployment_is_planned_comes_back_from_a_failed_start_is_migrated_and_
         workload.kubectl("patch", workload.source, "--patch-file=/dev/stdin", given=patched)
         workload.kubectl("rollout", "restart", workload.unit)
 
-        wait_for(lambda: CLOSED in _logs_of_failed_pods(workload), "the failure of the new pod", 600)
+        wait_for(lambda: CLOSED in _logs(workload), "the failure of the new pod", 600)
         assert await_timestamps(workload, serving) == {"leader"} and services.store(workload)[0] == ACTIVE
         services.assert_clean()
-        print("XXX", services.play("status.yml").said())
