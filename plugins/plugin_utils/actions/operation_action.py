@@ -38,7 +38,7 @@ class OperationAction(Reconnecting):
     arguments always runs here. What runs here also takes the route of ``timelock_via_kubernetes``.
     """
 
-    operation = None
+    operation: Any = None
     needs_the_delegate = True
 
     _into_cluster: KubernetesRoute | None = None

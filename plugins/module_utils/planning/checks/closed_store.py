@@ -18,10 +18,8 @@ from .manual_migration import needed_repair
 CLOSED = "its store is closed"
 """The prefix of the note on such a store."""
 
-_CLIENT_ERRORS = {
-    "relational": "last_allocated column still exists",
-    "cassandra": "both backup and active timestamp bounds readable",
-}
+_POSTGRES_ERROR = "last_allocated column still exists"
+_CASSANDRA_ERROR = "both backup and active timestamp bounds readable"
 _OPEN_IT = (
     "Somebody rolled the service back by hand, and left the backup. Its embedded timestamps go on from the live bound,"
     " but nothing migrates it. 'A number is to be written by hand' in the runbook says how to remove the backup."
@@ -67,7 +65,7 @@ def refuses_timelock_starts(service: Service) -> bool:
 def note_closed(service: Service, _course: Course) -> Findings:
     """Return a note on what a start with a file for TimeLock does after a rollback."""
     if refuses_timelock_starts(service):
-        error = _CLIENT_ERRORS[service.config["shared"]["store"]]
+        error = _CASSANDRA_ERROR if service.config["shared"]["store"] == "cassandra" else _POSTGRES_ERROR
         return [f"{CLOSED}: until a run migrates it, a start with a file for TimeLock fails with '{error}'"]
     if _is_left_closed(service):
         return [f"{CLOSED}, but AtlasDB before 0.253.2 ignores that: a start with a file for TimeLock corrupts data"]

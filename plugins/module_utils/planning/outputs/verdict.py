@@ -283,7 +283,7 @@ def _failed(
     again = None if any(one["code"] in _NOT_FOR_THIS_SERVICE for one in causes) else playbook
     was_touched = bool((voice.get("timelock_intent") or {}).get("document"))
     needs = service.rollback_needs if (voice.get("timelock_restored") or {}).get("bound") else []
-    needs = [*needs, *_describe_closed(end, now)]
+    needs = [*_describe_closed(end, now), *needs]
     if again == f"{ABORT}.yml":
         again = after_interruption([service], again)[0].do
     return Failed.of(service.service, result, causes, needs, now, None if was_touched else again, end["missing"])
