@@ -82,6 +82,7 @@ LONGEST_FIRST = (
     "test_own_playbooks",
     "test_interrupted",
     "test_resume_and_abort",
+    "test_replayed_histories",
     "test_one_bad_node",
     "test_before_the_outage",
     "test_timelock_clock",
