@@ -32,15 +32,11 @@ from support.machine import mounts
 
 __all__ = ["lab"]
 
+pytestmark = pytest.mark.long("draws")
+
 FIRST = int(os.environ.get("FIRST_SEED", "0"))
-IN_CI, IN_ALL = 2, 108
-WITH_ENOUGH_FORKS = 86
-"""In the later draws, the run that meets the fault has fewer forks than a service of three has nodes."""
-DRAWS = [
-    pytest.param(draw, id=str(draw), marks=() if draw.seed < FIRST + IN_CI else pytest.mark.long("draws"))
-    for draw in map(Draw.of, range(FIRST, FIRST + IN_ALL))
-]
-LASTING_DRAWS = [pytest.param(draw, id=str(draw)) for draw in map(Draw.lasting, range(FIRST, FIRST + 100))]
+DRAWS = [Draw.of(FIRST + number, has_few_forks=number >= 86) for number in range(108)]
+LASTING_DRAWS = [Draw.lasting(FIRST + number) for number in range(100)]
 
 UNREAD, NOT_SERVING = "could not be read", "running, but not serving"
 
@@ -126,10 +122,10 @@ def service_for(lab, folder, draw: Draw) -> Iterator[Fleet]:
 
 
 @contextlib.contextmanager
-def struck(services: Fleet, draw: Draw, few_forks: bool) -> Iterator[Run]:
+def struck(services: Fleet, draw: Draw) -> Iterator[Run]:
     """The drawn run, which has met its fault. The fault lasts until the end of the block."""
     options = ("-e", f"timelock_rename_to=new-{services.services[0].name}") if draw.procedure == "rename" else ()
-    forks = {"ANSIBLE_FORKS": "2"} if few_forks else {}
+    forks = {"ANSIBLE_FORKS": "2"} if draw.has_few_forks else {}
     run = services.begin(PROCEDURES[draw.procedure].playbook, *options, breakpoints=(draw.moment,), **forks)
     with contextlib.ExitStack() as fault:
         fault.callback(run.kill)
@@ -178,11 +174,11 @@ def assert_two_commands_bring_all_up(services: Fleet, run: Run, draw: Draw) -> b
     return has_aborted
 
 
-@pytest.mark.parametrize("draw", DRAWS)
+@pytest.mark.parametrize("draw", [draw for draw in DRAWS if draw.needs_the_lab], ids=str)
 def test_a_run_ends_with_the_truth_and_two_printed_commands_bring_every_node_up(lab, tmp_path, draw):
     with service_for(lab, tmp_path, draw) as services:
         lost = services.nodes[draw.node].name if draw.fault in OF_THE_CONNECTION else None
-        with struck(services, draw, few_forks=draw.seed >= FIRST + WITH_ENOUGH_FORKS) as run:
+        with struck(services, draw) as run:
             if draw.fault is controller_is_killed:
                 last = status_after(services, run, lost)
             else:
@@ -192,8 +188,7 @@ def test_a_run_ends_with_the_truth_and_two_printed_commands_bring_every_node_up(
         assert_two_commands_bring_all_up(services, last, draw)
 
 
-@pytest.mark.long("draws")
-@pytest.mark.parametrize("draw", LASTING_DRAWS)
+@pytest.mark.parametrize("draw", [draw for draw in LASTING_DRAWS if draw.needs_the_lab], ids=str)
 def test_a_lasting_fault_of_one_node_costs_that_node_and_the_printed_command_starts_it(
     lab, tmp_path, draw, record_property
 ):
@@ -204,7 +199,7 @@ def test_a_lasting_fault_of_one_node_costs_that_node_and_the_printed_command_sta
         node = services.nodes[draw.node]
         others = [other for other in services.nodes if other is not node]
         lost = node.name if draw.fault in OF_THE_CONNECTION else None
-        with struck(services, draw, few_forks=draw.seed % 4 == 3) as run:
+        with struck(services, draw) as run:
             assert_true(services, run, lost)
             if not run.ok and draw.seed % 5 == 0:
                 status_after(services, run, lost)
@@ -217,7 +212,7 @@ def test_a_lasting_fault_of_one_node_costs_that_node_and_the_printed_command_sta
             assert two_serve, run.tail
             assert serving == 3 or not run.ok, run.tail
             before = [other.process() for other in others]
-        # What follows the fault costs as much again, so it is tried once at each place.
+        # What follows the fault costs as much again, so it is tried at most once at each place.
         if draw.seed >= FIRST + len(PLACES):
             services.assert_clean()
             return

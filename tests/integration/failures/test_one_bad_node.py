@@ -97,39 +97,6 @@ def test_a_first_node_whose_disk_is_full_stays_held_and_the_others_serve_on_time
 
 
 @long
-@pytest.mark.parametrize(
-    ("playbook", "moment", "position", "mode"),
-    [
-        ("migrate.yml", "begin-read_back", 0, "timelock"),
-        ("migrate.yml", "begin-invalidate", 2, "timelock"),
-        ("migrate.yml", "begin-read", 1, "leader"),
-        ("reverse.yml", "begin-reverse_configure", 0, "leader"),
-        ("rename_namespace.yml", "begin-fast_forward", 1, "timelock"),
-    ],
-)
-def test_a_held_node_that_is_lost_after_a_run_was_killed_stays_held_until_it_is_back(
-    lab, tmp_path, playbook, moment, position, mode
-):
-    with fleet(lab, tmp_path, 3, rate=2) as services:
-        bad, lost = services.nodes[position], tmp_path / "lost"
-        write(services, bad, behind_ssh(lost))
-        options = ("-e", f"timelock_rename_to=new-{bad.service.name}") if playbook.startswith("rename") else ()
-        if playbook != "migrate.yml":
-            services.migrate()
-        kill_at(services, playbook, moment, *options)
-        lost.touch()
-        run = services.play(playbook, *options)
-        assert_costs_one_node(services, run, bad, mode)
-        assert is_held(bad)
-        lost.unlink()
-        if moment == "begin-read":  # it was not proved gone on record, so the others were put back
-            services.migrate()
-        else:
-            start_alone(services, run, bad)
-        (services.assert_as_before if playbook == "reverse.yml" else services.assert_migrated)()
-
-
-@long
 def test_the_hook_of_a_held_node_that_is_lost_after_the_plan_keeps_no_other_down(lab, tmp_path):
     with fleet(lab, tmp_path, 3, rate=2) as services:
         bad, lost, hook = services.nodes[2], tmp_path / "lost", tmp_path / "leave.yml"
@@ -152,24 +119,6 @@ def test_a_node_that_was_to_migrate_itself_and_cannot_be_held_again_keeps_no_oth
         assert_costs_one_node(services, run, bad, "timelock")
         failed_starts.mend(bad)
         remount(bad, "rw")
-        start_alone(services, run, bad)
-        services.assert_migrated()
-
-
-@long
-@pytest.mark.parametrize("position", [0, 2])
-def test_resume_starts_a_migrated_service_that_is_down_without_a_host_that_has_not_come_back(lab, tmp_path, position):
-    with fleet(lab, tmp_path, 3, rate=2) as services:
-        bad, lost = services.nodes[position], tmp_path / "lost"
-        write(services, bad, behind_ssh(lost))
-        services.migrate()
-        for node in services.nodes:
-            node.stop()
-        lost.touch()
-        run = services.play("resume.yml")
-        assert_costs_one_node(services, run, bad, "timelock")
-        assert f"Its store is migrated, and one node is missing: {bad.name}" in run.output
-        lost.unlink()
         start_alone(services, run, bad)
         services.assert_migrated()
 
@@ -256,16 +205,4 @@ def test_a_cause_that_two_nodes_show_is_not_tried_on_the_third_which_may_even_be
         assert services.store(service)[0] == ACTIVE and is_held(third)
         lost.unlink()
         start_alone(services, run, third)
-        services.assert_as_before()
-
-
-@long
-def test_a_node_that_does_not_start_at_the_end_of_a_rehearsal_is_started_alone(lab, tmp_path):
-    with fleet(lab, tmp_path, 3, rate=2) as services:
-        bad = random.choice(services.nodes)
-        with services.paused("begin-start_as_before", playbook="rehearse.yml") as run:
-            failed_starts.break_start(bad)
-        assert_costs_one_node(services, run, bad, "leader")
-        failed_starts.mend(bad)
-        start_alone(services, run, bad)
         services.assert_as_before()

@@ -9,13 +9,11 @@ import json
 import re
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import steps_of
 
 from lab.callback.breakpoints import moment_of
 from lab.service import Service
 from support.databases import fence_logins
-from support.faults.drawn_faults import PROCEDURES
-from support.faults.kills import kill_at, moments_of
+from support.faults.kills import kill_at
 from support.fleets.fleet import Fleet, Run, fleet, lab
 
 __all__ = ["lab"]
@@ -124,36 +122,3 @@ def test_an_abort_that_is_killed_too_lets_a_login_in_undoes_a_rollback_and_a_lis
         assert fence_logins.old_may_log_in(lab, fenced) and listing.nodes[1].process() == serving
         Fleet(lab, tmp_path / "embedded", [fenced]).assert_as_before()
         Fleet(lab, tmp_path / "moved", services.services[1:]).assert_migrated()
-
-
-def printed(services: Fleet, playbook: str) -> str | None:
-    """The command of status.yml for ``playbook``. It names no abort where that would do what resume does."""
-    commands = re.findall(r"(?m)^\S+: .*, type: (.*)$", services.play("status.yml").output)
-    commands = [one for one in commands if re.search(rf"/(resume|abort).yml --limit {services.services[0].name}$", one)]
-    return next((one for one in commands if playbook in one), commands[0] if commands else None)
-
-
-@pytest.mark.long("kills")
-@pytest.mark.parametrize("playbook", ["resume.yml", "abort.yml"])
-@pytest.mark.parametrize("procedure", ["migrate", "reverse", "rename"])
-def test_the_printed_command_ends_a_run_that_was_killed_after_any_effect(lab, tmp_path, procedure, playbook):
-    """One service goes through all of it, and is taken to the procedure's beginning each time."""
-    begun, steps = PROCEDURES[procedure], steps_of(procedure)
-    with fleet(lab, tmp_path, 2, rate=2) as services:
-        (service,) = services.services
-        services.set(**QUICK)
-        # The first effect is the lock alone, which begins nothing, and the last one ends the run.
-        for number, moment in enumerate(moments_of(steps)[1:-1]):
-            if (service.nodes[0].mode() == "timelock") != begun.is_on_timelock:
-                run = services.play("migrate.yml" if begun.is_on_timelock else "reverse.yml")
-                assert run.ok, run.tail
-            before, new = namespaces(service), f"new-{service.name}_{number}"
-            kill_at(services, begun.playbook, moment, "-e", f"timelock_rename_to={new}")
-            command = printed(services, playbook)
-            assert command and (playbook in command or procedure == "reverse"), (moment, command)
-            run = services.type(command)
-            assert run.ok, f"{moment}{run.tail}"
-            goes_on = "resume.yml" in command
-            stays = procedure == "rename" or not goes_on
-            (services.assert_migrated if begun.is_on_timelock == stays else services.assert_as_before)()
-            assert namespaces(service) == ({new} if procedure == "rename" and goes_on else before), moment

@@ -200,6 +200,12 @@ OF_A_SERVING_NODE = (node_dies_for_good, *OF_THE_CONNECTION)
 LASTING = (node_does_not_start, start_hangs, port_is_taken, *OF_THE_DISK, *OF_A_SERVING_NODE)
 """The faults of one node that last until somebody fixes them."""
 
+SIMULATED = (
+    node_dies, node_does_not_start, no_node_starts, no_node_starts_on_timelock, controller_is_killed, disk_is_full,
+    *OF_A_SERVING_NODE,
+)  # fmt: skip
+"""The faults that the simulator of histories draws too. Its store and TimeLock are never away for the nodes."""
+
 
 def moments_of(procedure: str) -> list[str]:
     taken = steps.steps_of(procedure)
@@ -218,14 +224,16 @@ class Draw(NamedTuple):
     nodes: int
     node: int
     """The position of the node that a fault of one node strikes."""
+    has_few_forks: bool
+    """Whether the run that meets the fault has fewer forks than a service of three has nodes."""
 
     @classmethod
-    def of(cls, seed: int) -> Draw:
+    def of(cls, seed: int, has_few_forks: bool) -> Draw:
         chance = random.Random(seed)
         (procedure,) = chance.choices(list(PROCEDURES), _WEIGHTS)
         moment = chance.choice(moments_of(procedure))
         nodes = 3 if procedure == "rolling" else chance.choice((1, 3, 3))
-        return cls(seed, procedure, FAULTS[seed % len(FAULTS)], moment, nodes, chance.randrange(nodes))
+        return cls(seed, procedure, FAULTS[seed % len(FAULTS)], moment, nodes, chance.randrange(nodes), has_few_forks)
 
     @classmethod
     def lasting(cls, seed: int) -> Draw:
@@ -234,7 +242,12 @@ class Draw(NamedTuple):
         # After the last start, a fault of the start or of the disk would meet nothing.
         faults = OF_A_SERVING_NODE if moment.endswith(("report", "reverse_start_others")) else LASTING
         # The first node has most to do: it coordinates, and starts first.
-        return cls(seed, procedure, chance.choice(faults), moment, 3, chance.choice((0, 0, 1, 2)))
+        return cls(seed, procedure, chance.choice(faults), moment, 3, chance.choice((0, 0, 1, 2)), seed % 4 == 3)
+
+    @property
+    def needs_the_lab(self) -> bool:
+        """Whether it has what the simulator lacks: its fault, or nodes that wait for a fork."""
+        return self.fault not in SIMULATED or (self.has_few_forks and self.nodes > 1)
 
     @property
     def way_out(self) -> str:
