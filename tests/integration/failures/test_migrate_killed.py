@@ -122,7 +122,7 @@ def _record(services: Fleet, service: Service) -> dict:
         finally:
             session.cluster.shutdown()
         document = json.loads(document)
-    single = ("journal", "numbers", "released", "identity", "sessions_seen", "sides")
+    single = ("journal", "numbers", "bound_before", "released", "identity", "sessions_seen", "sides")
     return {"holder": holder, **{key: value for key, value in document.items() if key not in single}}
 
 

@@ -76,7 +76,7 @@ def test_before_the_invalidation_the_others_are_migrated_without_it(lab, tmp_pat
         gone.refuse_what_does_not_name_it("migrate.yml")
         run = services.play("migrate.yml", *gone.named())
         assert run.ok, run.tail
-        assert f"{gone.node.name}: on record, and not in the group any more." in run.output
+        assert f"{gone.node.name} is down, so {gone.node.name} leaves the record" in run.output
         assert (services.store(gone.service)[0], gone.kept.mode()) == (INVALIDATED, "timelock")
         gone.kept.fresh()
         services.assert_clean()
