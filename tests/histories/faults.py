@@ -56,7 +56,7 @@ def right_file(world, host, is_embedded=False):
     """Return the file that a chart has for ``host`` if it is kept in step with the runs."""
     namespace = (world.record.document if world.record else {}).get("namespace", SERVICE)
     is_embedded = is_embedded or world.store != INVALIDATED or not world.source
-    return world.chart.get((namespace, is_embedded), world.embedded_file(host))
+    return world.embedded_file(host, namespace) if is_embedded else world.chart[namespace]
 
 
 def kept_file(host):

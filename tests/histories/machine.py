@@ -25,7 +25,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import
 
 from .screen import check_record
 from .servers import ENDPOINT
-from .world import CONFIG, SERVERS, SERVICE
+from .world import CONFIG, SERVERS, SERVICE, parse
 
 PORT = 8080
 _TIMELOCK = SERVERS[0].removeprefix("https://")
@@ -122,7 +122,7 @@ class Machine(Manager):
     def move(self, source, target):
         self.world.write(self.host, target, self.host.files.pop(source)[0])
         if target == _Beside(CONFIG).staged:
-            self.world.take_into_chart(self.read(target))
+            self.world.chart[parse(self.read(target)).namespace] = self.read(target)
         self.host.has_foreign_file &= target != CONFIG
         if self.renames_until_power_cut:
             self.renames_until_power_cut -= 1

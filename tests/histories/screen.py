@@ -59,7 +59,7 @@ def _namespace_of(host):
 def _is_true_of_node(words, world, host):
     is_held, serves = parse(host.content) is None, world.serves(host)
     return {
-        "could not be read": not host.is_reachable,
+        "could not be read": not host.is_reachable or host.is_confirmed_down,
         "serving": serves and not _namespace_of(host),
         "serving on TimeLock": serves and _namespace_of(host),
         "down": not host.client,

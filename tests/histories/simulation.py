@@ -178,7 +178,7 @@ class Simulation:
                 self.type("status.yml")
             offers = [offer for offer in self.screen.offers if offer.is_a_run and self.is_honest(offer.command)]
             ready = [offer for offer in offers if not offer.needs_a_fix]
-            if not ready and self._follow_advice():
+            if (not ready or "It stays held" in self.screen.text) and self._follow_advice():
                 continue
             if not offers or len(typed) == PRINTED_COMMANDS:
                 break

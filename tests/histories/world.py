@@ -9,6 +9,7 @@ A client behaves as those of the lab do (lab/node). Every timestamp that one tak
 from __future__ import annotations
 
 import functools
+import re
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
@@ -58,7 +59,6 @@ class Configuration(NamedTuple):
     namespace: str | None
     has_leader: bool
     login: str
-    name: str
 
 
 @functools.lru_cache(maxsize=1024)
@@ -69,7 +69,7 @@ def parse(content):
     block = yaml.load(content, yaml.CSafeLoader)["atlasdb"]
     namespace = block["timelock"].get("client", block["namespace"]) if "timelock" in block else None
     login = block["keyValueService"]["connection"]["dbLogin"]
-    return Configuration(namespace, "leader" in block, login, block["namespace"])
+    return Configuration(namespace, "leader" in block, login)
 
 
 @dataclass(eq=False)
@@ -132,7 +132,7 @@ class World:
         self.highest, self.issuer, self.source, self.last_for_timelock = 0, "nobody", None, None
         self.is_rolled_back, self.late, self.destroyed = False, [], []
         self.chart = {}
-        """The files that runs have made, by their namespace and whether they are embedded."""
+        """The latest file that a run has staged, by its namespace of TimeLock."""
         self.works_only_on = ()
         """The sources with which a client can start; empty for all."""
         self.stray = Host("the stray client", 99, is_listed=False)
@@ -142,9 +142,14 @@ class World:
             self.start(host)
         self.pass_time(3600)
 
-    def embedded_file(self, host):
-        """Return the file that ``host`` had before any run. That of the stray client has no leader block."""
-        return (_FILE + (_LEADER.format(host.number) if self.size > 1 and host is not self.stray else "")).encode()
+    def embedded_file(self, host, namespace=SERVICE):
+        """Return the embedded file of ``host``. That of the stray client has no leader block."""
+        text = _FILE
+        if namespace != SERVICE:
+            text = re.sub(r"(?m)^  timelock:\n(    .*\n)*", "", self.chart[namespace].decode()).replace(
+                NEW_LOGIN, OLD_LOGIN
+            )
+        return (text + (_LEADER.format(host.number) if self.size > 1 and host is not self.stray else "")).encode()
 
     def host(self, name):
         return next((host for host in self.hosts if host.name == name), None)
@@ -167,11 +172,6 @@ class World:
     def write(self, host, path, content):
         self.now += 0.01
         host.files[path] = (content, self.now)
-
-    def take_into_chart(self, content):
-        configuration = parse(content)
-        if configuration.namespace or configuration.has_leader == (self.size > 1):
-            self.chart[configuration.name, not configuration.namespace] = content
 
     def start(self, host, is_idle=False):
         """Start the client of ``host``. One for TimeLock first migrates its store itself."""

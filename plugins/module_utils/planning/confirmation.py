@@ -29,7 +29,7 @@ def with_confirmed(service: Service, named: Collection[str], left_out: Collectio
     names |= confirmed_on_record(service)
     names -= {name for name, node in nodes.items() if node.running or node.serves_unseen}
     kept = tuple(node for node in service.nodes if (node.config and not node.is_absent) or node.name not in names)
-    if not (names and any(node.config for node in kept)):
+    if not (names and kept) or (service.read and not any(node.config for node in kept)):
         return service
     return replace(service, nodes=kept, confirmed_down=tuple(sorted({*service.confirmed_down, *names})))
 

@@ -159,7 +159,7 @@ def _with_confirmation(service: Service, members: list[FleetNode], settings: Set
     """Return the ``service`` with timelock_confirmed_down, which ends for a node once this run may have started it."""
     named = {name for member in members for name in member.get("confirmed_down", ())}
     if settings.get("is_automatic") or settings.get("own_run"):
-        named -= set(settings["playing"])
+        named = named.union(service.noted_sides.get("confirmed_down", ())) - set(settings["playing"])
     left_out = ServicePlan.of(kept_service(settings["kept"], service.name)).confirmed_down if named else ()
     return with_confirmed(service, named, left_out)
 

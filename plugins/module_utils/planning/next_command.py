@@ -49,6 +49,8 @@ class Next(NamedTuple):
     """What the last run has tried in vain, if the service needs nothing."""
     start: Sequence[str] = ()
     """The nodes to start by hand: they have the right file, and no run would start them."""
+    stay_held: Sequence[Mapping[str, Any]] = ()
+    """Why ``do`` would not start some of the nodes that it reaches."""
 
 
 class Call(NamedTuple):
@@ -86,7 +88,9 @@ def next_command(service: Service, plan: ServicePlan, found: Sequence[Refusal | 
         return Next(start=stopped)
     others = _fallbacks(service, wanted, is_stuck=bool(refusals) or service.is_down)
     otherwise = accepted(call for call in others if call and call.choice != wanted.choice)
-    return Next(wanted.do, refusals, otherwise or (_on_confirmation(service, found) if refusals else None))
+    otherwise = otherwise or (_on_confirmation(service, found) if refusals else None)
+    stay_held = [why for name, why in onward.nodes_left_out.items() if name not in onward.absent]
+    return Next(wanted.do, refusals, otherwise, stay_held=stay_held or ())
 
 
 def _reasons_for_no_start(service: Service, plan: ServicePlan) -> list[Mapping[str, Any]]:

@@ -226,6 +226,7 @@ class Store:
     def invalidate(self, expected_bound: int, guard: Guard | None) -> Change:
         """Invalidate the bound on condition that it is ``expected_bound``; unchanged where that was done before.
 
+        A guarded store is invalidated in the same one change.
         Raises Refusal ``bound-moved``, ``operator-lock-lost`` (the record names another run or epoch than ``guard``),
         ``operator-locked`` (there is no guard, and a run has the lock), or the state's own code.
         """
@@ -243,6 +244,7 @@ class Store:
 
         Never lowers a bound, and never puts one back to a number that it had. With ``raise_only`` it must be live now.
         With ``guarded`` the embedded service works with it, and AtlasDB's own migration refuses it, until ``open_up``.
+        A guarded store stays guarded.
         Raises as ``invalidate`` does.
         """
         raise NotImplementedError

@@ -115,7 +115,7 @@ def check_not_active_under_timelock(service: Service, _course: Course) -> Findin
         return []
     unaware = _unaware(service)
     may_serve = [node for node in service.read if node.mode == TIMELOCK and node.serves and node.name not in unaware]
-    if refuses_timelock_starts(service) and service.no_run_switched and not may_serve:
+    if refuses_timelock_starts(service) and not (check_record_knows_runs(service) or may_serve):
         return [refuse_live_bound(service, _KEPT_OUT)]
     refusals: Findings = [_not_restarted_on_active(service, unaware)] if unaware else []
     refusal = _active(service)

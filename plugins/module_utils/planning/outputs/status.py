@@ -130,7 +130,7 @@ def _findings(service: ServicePlan, waits: bool) -> list:
     or while the service ``waits`` for nodes that start.
     """
     own = [one for one in service.refusals if not service.resuming or _must_not_be(one["code"], service)]
-    found = service.drifted if waits else (*own, *_next(service).refusals, *service.drifted)
+    found = service.drifted if waits else (*own, *_next(service).refusals, *_next(service).stay_held, *service.drifted)
     return list({one["msg"]: one for one in found}.values())
 
 

@@ -31,6 +31,8 @@ from ..course import MIGRATE, NOTHING, REVERSE, REVERSED, Course
 from ..facts import Service
 from ..nodes import HELD, TIMELOCK
 from ..sessions import visibility as session_visibility
+from ..sides import sides_now
+from ..starts import EMBEDDED
 
 AWAY = (
     "timelock-unreachable", "timelock-no-leader", "timelock-many-leaders", "timelock-stuck", "timelock-client-limit",
@@ -65,16 +67,27 @@ def course(service: Service) -> Course:
     )
 
 
+def _awaited(service: Service) -> list[str]:
+    """Return the nodes that are confirmed to be down and are still in the group, so that they may come back."""
+    return [name for name in service.gone if name in service.request.hosts]
+
+
+def _count_nodes(service: Service) -> int:
+    """Return how many nodes may come to run with an embedded file, in the inventory or not."""
+    unlisted = [side for name, side in sides_now(service).items() if name not in (*service.names, *service.absent)]
+    return service.replicas + len(_awaited(service)) + unlisted.count(EMBEDDED)
+
+
 def _without_former_file(service: Service) -> list[str]:
     """Several nodes need a leader block, which only the file from before the migration has."""
-    several = service.read if service.replicas > 1 else []
+    several = service.read if _count_nodes(service) > 1 else []
     return [node.name for node in several if node.own_mode == TIMELOCK and not node.config["former"]]
 
 
 def _to_stay_held(service: Service) -> dict[str, Refusal]:
-    """The nodes without a former file, if the others can elect a leader."""
+    """The nodes without a former file, if the others can elect a leader or the bound is live already."""
     lacking = _without_former_file(service)
-    if len(service.nodes) - len(lacking) < (1 if service.live else service.quorum):
+    if not service.live and len(service.nodes) - len(lacking) < service.quorum:
         return {}
     return {name: Refusal("config-missing", _NO_COPY.format(name), _GIVE_IT_ONE) for name in lacking}
 
@@ -143,8 +156,7 @@ def _old_configuration(service: Service, course: Course) -> list:
     """Findings on whether the nodes will elect a leader."""
     count, needed = service.replicas, service.quorum
     found: list = []
-    # A node that is confirmed to be down, and is still in the group, is meant to come back.
-    awaited = [name for name in service.gone if name in service.request.hosts]
+    awaited = _awaited(service)
     if awaited and count < max(needed, (count + len(awaited)) // 2 + 1):
         said = f"Without {', '.join(awaited)}, too few nodes of {service.name} are left to elect a leader."
         found.append(Refusal("node-unreachable", said))
@@ -153,9 +165,9 @@ def _old_configuration(service: Service, course: Course) -> list:
             f"{count} of {needed} nodes that elect a leader are there: none will serve before "
             "its leader block is changed, see 'A node is gone for good' in the runbook"
         )
-    for node in service.read if count > 1 else []:
+    for node in service.read if _count_nodes(service) > 1 else []:
         version = node.config.get("version")
-        if version and parse_version(version) >= ONE_NODE_ONLY:
+        if count > 1 and version and parse_version(version) >= ONE_NODE_ONLY:
             words = f"The node {node.name} has AtlasDB {version}, and the service {service.name} has {count} nodes."
             found.append(Refusal("reverse-multi-node", words))
         elif node.name in _without_former_file(service) and node.name not in course.left_out:
