@@ -48,8 +48,8 @@ The inventory and the controller:
     - A playbook that changes services was called with `--tags plan`. Tags select nothing: every task always runs.
     - A [hook](inventory.md#hooks) cannot be loaded, or has a task that will fail.
   inventory-changed: |
-    A run is unfinished, and the service's group has other members than when it began. A node that was
-    taken out could be running, and nobody would see it.
+    The service's record has a node that its group lacks, and that may take timestamps from another source than the one
+    that the run gives the others. It could be running or boot later, and nobody would see it.
   inventory-namespace-shared: |
     Two services have the same namespace or the same timestamp table. What is done to one would be done to both.
   delegate-elsewhere: |
@@ -164,6 +164,9 @@ Where timestamps come from:
     its file is for TimeLock already, it was not restarted since: stop it, see that its process is gone, and start it.
     Behind a proxy, a file that was only touched looks the same. *If the store is active*, see [the
     runbook](runbook.md#files-for-timelock-and-an-active-store).
+  second-timestamp-service: |
+    *Plan, window, status.* The bound rose while no node served, and another client has a session at the store. It may
+    issue timestamps from a block of its own, as a job with a copy of the old file does. The nodes stay held.
   store-reactivated: |
     *Plan, window, status.* Every node is configured for TimeLock, and the store is active. Somebody restored a backup,
     or rolled back by hand, or only configured the nodes.
@@ -269,9 +272,9 @@ The bound:
     timestamps](runbook.md#back-to-embedded-timestamps). After a restored backup, see [Somebody restored a
     backup](runbook.md#somebody-restored-a-backup).
   bound-moved: |
-    *Window.* The bound changed while every node was down. If it rose, a client is alive. Nothing is lost, and the
-    service is put back. If it fell, somebody put an older copy of the store in its place: see [the
-    runbook](runbook.md#the-store-is-another-one).
+    *Window.* The bound changed while every node was down. If it rose, a client is alive. The service is put back,
+    unless that client is still connected (`second-timestamp-service`). If it fell, somebody put an older copy of the
+    store in its place: see [the runbook](runbook.md#the-store-is-another-one).
 
 TimeLock:
   timelock-unreachable: |
@@ -369,7 +372,7 @@ TimeLock's servers:
 The nodes and their proofs:
   node-unreachable: |
     Ansible could not look at a node or a server of TimeLock, or `kubectl` at a workload. `No start of json char found`
-    means a broken Python. Take a node out only if it is [gone for good](runbook.md#a-node-is-gone-for-good).
+    means a broken Python. Do without a node only if it is [gone for good](runbook.md#a-node-is-gone-for-good).
   node-unhealthy-before: |
     A node is down, still starting, or not healthy, and its migration has not begun. A node that does not run cannot be
     proved gone later. If it has its old configuration, and the store is invalidated, it cannot become healthy: stop it,

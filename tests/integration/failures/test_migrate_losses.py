@@ -104,7 +104,7 @@ def test_the_other_node_serves_and_the_next_run_waits_while_the_lost_one_is_in_t
     assert story.stores[story.short][0] == INVALIDATED
     assert (story.modes[story.lost.name], story.modes[story.left.name]) == (None, "timelock")
     assert any(
-        "node-unreachable" in reason and "take it out of the service's group" in reason
+        "node-unreachable" in reason and "name it in timelock_confirmed_down" in reason
         for reason in story.again.reasons
     ), story.again.reasons
 

@@ -13,10 +13,21 @@ from unittest.mock import ANY
 
 import pytest
 
+from chaos.faults import OfAService, is_held
 from lab.layout import POSTGRES
 from lab.service import Node
-from support.faults.window_faults import BLOCKED, IN_CASSANDRA, LEFT_HELD, MIGRATED, NODES, PUT_BACK, Faults, behind_ssh
-from support.fleets.fleet import ACTIVE, CASSANDRA, INVALIDATED, fleet, lab
+from support.faults.window_faults import (
+    BLOCKED,
+    IN_CASSANDRA,
+    LEFT_HELD,
+    MIGRATED,
+    NODES,
+    PUT_BACK,
+    WITH_A_QUORUM,
+    Faults,
+    behind_ssh,
+)
+from support.fleets.fleet import ACTIVE, CASSANDRA, INVALIDATED, fleet, lab, wait_for
 from support.machine.mounts import MAY_MOUNT, disk_of_its_own
 
 __all__ = ["lab"]
@@ -37,8 +48,8 @@ def story(lab, tmp_path_factory):
     ):
         faults = Faults(services, tmp_path_factory.mktemp("copies"))
         # So two nodes show what a bad node costs the others, which would take three.
-        for service in services.services:
-            service.need_no_quorum()
+        for name in NODES.keys() - WITH_A_QUORUM:
+            faults.service(name).need_no_quorum()
 
         def change(everything: dict) -> None:
             everything["vars"].update(
@@ -75,6 +86,8 @@ def story(lab, tmp_path_factory):
             finally:
                 run.kill()
             told.first = run
+            for name in WITH_A_QUORUM:
+                faults.service(name).need_no_quorum()
             told.modes = services.modes()
             told.held = [node.name for node in services.nodes if node.config_path.read_text().startswith("# held by")]
             told.stores = {name: services.store(faults.service(name))[0] for name in NODES}
@@ -272,6 +285,32 @@ def test_it_starts_a_node_whose_file_was_corrected_by_hand_with_that_file(story)
     first, second = story.faults.service("occupied_port").nodes
     assert first.config_path.read_text().endswith(CORRECTED)
     assert (first.mode(), second.mode()) == ("timelock", "timelock")
+
+
+@pytest.mark.refuses("second-timestamp-service")
+def test_a_client_that_takes_a_block_in_the_window_keeps_the_node_held_until_it_is_stopped(lab, tmp_path):
+    with fleet(lab, tmp_path, 1) as services, contextlib.ExitStack() as stray:
+        ((service,), (node,)) = services.services, services.nodes
+        services.set(timelock_session_wait=6)
+        faults = OfAService(lab, service, tmp_path / "copy.yml")
+        with services.paused("begin-fast_forward") as run:
+            before = services.store(service)
+            stray.callback(faults.client_on_a_copy())
+            wait_for(lambda: services.store(service) != before, "the copy takes no block")
+        assert not run.ok and is_held(node), run.tail
+        assert "second-timestamp-service" in run.tail and "Stop that client now" in run.tail, run.tail
+
+        services.rest()
+        status = services.play("status.yml")
+        assert not status.ok and "second-timestamp-service" in " ".join(status.said()), status.tail
+        refused = services.refused(playbook="abort.yml", asked=(service.name,))
+        assert any(": second-timestamp-service: " in reason for reason in refused.reasons), refused.tail
+
+        stray.close()
+        services.load()
+        resumed = services.type(run.commands[0])
+        assert resumed.ok, resumed.tail
+        services.assert_migrated()
 
 
 def test_without_a_quorum_of_timelock_a_service_is_put_back_and_without_its_postgresql_it_stays_held(lab, tmp_path):

@@ -64,10 +64,9 @@ class Unfinished:
         store.write_bound(store.bound() - 1)
         return "an earlier run has recorded the higher timestamp"
 
-    def a_group_with_another_node(self, service: Service) -> str:
+    def rename_a_node(self, service: Service) -> None:
         _kept, old = service.nodes
         self._change(service, lambda group: group["hosts"].update({f"{old.name}-new": group["hosts"].pop(old.name)}))
-        return f"{old.name}-new"
 
     def a_hold_that_was_overwritten(self, service: Service) -> str:
         (node,) = service.nodes
@@ -116,7 +115,6 @@ class Unfinished:
 
 UNFINISHED = {
     Unfinished.a_bound_that_went_down: ("bound-below-record", 1),
-    Unfinished.a_group_with_another_node: ("inventory-changed", 2),
     Unfinished.a_hold_that_was_overwritten: ("hold-impossible", 1),
     Unfinished.a_database_under_the_same_name: ("kvs-identity", 1),
     Unfinished.a_standby_that_was_promoted: ("kvs-identity", 1),
@@ -127,8 +125,11 @@ UNFINISHED = {
 
 @pytest.fixture(scope="module")
 def refused(lab, tmp_path_factory):
-    """A run killed before the invalidation; then the mistakes, and the next run, with looks around it."""
-    counts = [nodes for _code, nodes in UNFINISHED.values()]
+    """A run killed before the invalidation; then the mistakes, and the next run, with looks around it.
+
+    The last service has no mistake: one of its nodes only gets another name.
+    """
+    counts = [*(nodes for _code, nodes in UNFINISHED.values()), 2]
     with fleet(lab, tmp_path_factory.mktemp("fleet"), *counts) as services:
         services.set(timelock_waves=[len(counts)])
         unfinished = Unfinished(services)
@@ -137,8 +138,9 @@ def refused(lab, tmp_path_factory):
             first.wait_at("begin-invalidate")
         finally:
             first.kill()
-        named = dict(zip(UNFINISHED, services.services, strict=True))
+        named = dict(zip(UNFINISHED, services.services[:-1], strict=True))
         words = {make: make(unfinished, service) for make, service in named.items()}
+        unfinished.rename_a_node(services.services[-1])
         unfinished.write()
         try:
             before = unfinished.look()
@@ -163,6 +165,14 @@ def test_it_changes_nothing_and_lets_no_node_come_up(refused):
     assert run.begun() == []
     assert after == before
     assert set(after["modes"].values()) == {None}
+
+
+def test_a_held_node_that_has_another_name_in_the_inventory_is_migrated_with_the_others(refused):
+    *_told, services = refused
+    service = services.services[-1]
+    run = services.migrate("--limit", service.name)
+    assert f"{service.nodes[1].name}: on record, and not in the group any more." in run.output
+    assert [(node.mode(), node.health()) for node in service.nodes] == [("timelock", None)] * 2
 
 
 def test_a_standby_that_had_everything_and_was_promoted_is_gone_on_with_where_its_operator_says_so(refused):

@@ -100,6 +100,28 @@ def _migrated(lab: Lab, folder: Path, **variables: object) -> Iterator[tuple[Fle
         yield services, services.services[0]
 
 
+@pytest.mark.refuses("inventory-changed")
+@pytest.mark.long("faults")
+def test_a_node_that_has_left_the_inventory_stops_a_rename_until_it_is_confirmed_to_be_down(lab, tmp_path):
+    with _migrated(lab, tmp_path) as (services, service):
+        kept, dropped = service.nodes
+        dropped.stop()
+
+        def drop(everything: dict) -> None:
+            everything["vars"].update(timelock_quiet_seconds=1, timelock_rename_to=f"{service.name}_shop")
+            del everything["children"]["atlasdb_services"]["children"][service.name]["hosts"][dropped.name]
+
+        services.write(drop)
+        services.rest()
+        (reason,) = services.refused(playbook="rename_namespace.yml", asked=(service.name,)).reasons
+        assert ": inventory-changed: " in reason and f"{dropped.name} may take timestamps" in reason
+        services.load()
+        run = services.play("rename_namespace.yml", "-e", f"timelock_confirmed_down={dropped.name}")
+        assert run.ok and kept.health() is None, run.tail
+        assert f"{dropped.name} leaves the record" in services.report()[1]
+        _assert_clean_across_namespaces(services)
+
+
 @pytest.mark.refuses("rename-unfinished")
 @pytest.mark.long("kills")
 def test_renames_killed_past_each_effect_leave_what_the_next_one_finishes(lab, tmp_path):

@@ -152,6 +152,32 @@ def test_no_lock_is_taken_for_a_plan_that_is_refused_or_that_another_run_has_ove
     assert on_record(world, "holder") == (None,)
 
 
+def test_nor_if_the_run_that_has_it_has_let_nodes_start_since_the_plan(world):
+    earlier = begun(world, "migrate", "read_back")
+    run = Run(world, "reverse")
+    run.known["take_over"] = earlier.guard.run_id
+    earlier.take("read_back")
+    before = world.store()["record"]
+    assert_refuses(run, "lock", "plan-stale")
+    assert world.store()["record"] == before
+
+
+def test_a_node_that_has_left_the_inventory_is_on_record_from_the_lock_to_the_end(world):
+    run = Run(world, "migrate")
+    run.plan["sides"] = {"dropped": "held"}
+    for step in ("prepare", None):
+        run.until(step)
+        (noted,) = on_record(world, "sides")
+        assert (noted["nodes"]["dropped"], noted["epoch"]) == ("held", run.guard.epoch)
+
+
+def test_a_node_that_a_rolling_restart_may_start_is_no_longer_held_on_record(world):
+    run = begun(world, "new_list", "lock")
+    run.plan["sides"] = dict.fromkeys(NODES, "held")
+    run.until("turn")
+    assert sides(world) == ["timelock:orders"] * 2
+
+
 def test_no_lock_is_taken_while_a_session_that_the_plan_has_found_stays(world):
     world.connect()
     run = Run(world, "migrate")
@@ -611,6 +637,25 @@ def test_nodes_are_put_back_after_a_lost_invalidation_only_on_a_bound_that_it_ca
     run = begun(world, "migrate", "invalidate")
     chosen = run.take("put_back", failure={"step": "invalidate", "fate_unknown": fate_unknown})
     assert (chosen["way"], chosen["nodes"], world.store()["bound"] > V) == ("back", NODES, fate_unknown)
+
+
+@pytest.mark.parametrize(
+    ("deeds", "way", "nodes"),
+    [(["take_block"], "back", NODES), (["connect"], "back", NODES), (["take_block", "connect"], "second_service", [])],
+)
+def test_no_node_is_put_back_beside_a_client_that_has_taken_a_block_and_stays(world, deeds, way, nodes):
+    run = begun(world, "migrate", "invalidate")
+    for deed in deeds:
+        getattr(world, deed)()
+    chosen = run.take("put_back", failure={"step": "invalidate"}, put_back=[])
+    assert (chosen["way"], chosen["nodes"]) == (way, nodes)
+
+
+def test_nor_at_the_end_of_a_rehearsal(world):
+    run = begun(world, "rehearse", "as_before")
+    world.take_block()
+    world.connect()
+    assert not assert_refuses(run, "as_before", "second-timestamp-service", put_back=[]).get("nodes")
 
 
 def test_an_invalidation_that_overtakes_the_raise_is_not_undone_and_the_nodes_stay_held(world):

@@ -21,6 +21,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import (
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import INVALIDATE, OPEN, RESTORE, Trial
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.lock import Claim
 
 from support.databases.stores import refused
 
@@ -61,7 +62,7 @@ def at_once(calls: list[Callable[[], object]]) -> list:
     return results
 
 
-def take(store, run_id: str, take_over: str | None = None, **more: int):
+def take(store, run_id: str, take_over: str | None = None, **more: int | Claim):
     return store.take_lock({**HOLDER, "run_id": run_id}, "orders", take_over, **more)
 
 
@@ -216,6 +217,21 @@ class Contract:
         assert raised.value.code == "plan-stale"
         assert store.record().holder is None
         assert take(store, "two", planned=1).epoch == 2
+
+    def test_the_sides_are_written_with_the_lock_unless_they_have_changed_since_the_plan(self, place, opened):
+        store, held = opened(place.kvs), {"nodes": {"n1": "held"}}
+        planned = take(store, "one", claim=Claim(held, None)).document["sides"]
+        assert planned == opened(place.kvs).record().document["sides"] == {**held, "epoch": 1}
+
+        started = {"nodes": {"n1": "embedded"}, "epoch": 1}
+        before = store.note(Guard("one", 1), {"sides": started, "service": "orders"}, False)
+        assert take(store, "one", claim=Claim(held, None)) == before
+        assert refused(lambda: take(store, "two", "one", planned=1, claim=Claim(held, planned))).code == "plan-stale"
+        assert store.record() == before
+
+        after = take(store, "two", "one", above=7, claim=Claim(started, started))
+        assert (after.epoch, after.document) == (8, {**before.document, "sides": {**started, "epoch": 8}})
+        assert store.record() == after
 
     def test_of_several_runs_that_take_over_the_same_one_only_the_first_does(self, place, opened):
         take(opened(place.kvs), "dead")

@@ -80,6 +80,8 @@ if CASSANDRA in STORES:
     BLOCKED.append("cassandra_on_a_copy_before_the_invalidation")
     LEFT_HELD["cassandra_on_a_copy_after_the_invalidation"] = ("read_back", "kvs-session-open")
     MIGRATED.append("cassandra_started_by_its_manager")
+WITH_A_QUORUM = [name for name in (*PUT_BACK, *BLOCKED) if "on_a_copy" in name]
+"""Their copies take no block while they are alone. One that did would keep the nodes held."""
 
 
 class Faults:
@@ -176,12 +178,8 @@ class Faults:
         self.undone.callback(lowered.write_bound, lowered.bound())
         lowered.write_bound(lowered.bound() - 1)
         for service in self._of_each_store("on_a_copy_before_the_invalidation"):
-            before = self.fleet.store(service)
             self.start_on_a_copy(service.nodes[0])
-            self._await_a_move(service, before)
-
-    def _await_a_move(self, service: Service, before: tuple) -> None:
-        wait_for(lambda: self.fleet.store(service) != before, "the copy issues nothing")
+            wait_for(service.nodes[0].mode, "the copy does not listen")
 
     def begin_invalidate(self) -> None:
         holder = lock_table(self.lab.postgres, self.service("locked_table"))

@@ -6,10 +6,8 @@
 
 from __future__ import annotations
 
-from unittest.mock import Mock
-
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import prepare, rollback
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import rollback
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.failure.decision import decide
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.given import Given
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.results import Raised
@@ -19,7 +17,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.standi
     sides_to_record,
     starts_at_goal,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import FailedStart, Refusal
 
 NODES = ["a", "b"]
 HELD, OLD, ORDERS, SHOP = "held", "embedded", "timelock:orders", "timelock:shop"
@@ -32,8 +30,8 @@ def given(direction, plan, **results):
     known = {
         "service": "orders", "run_id": "r2", "epoch": 2, "namespace": "shop" if direction == "rename" else "orders",
         "left_namespace": "orders", "plan": plan, "kvs": {}, "timelock": {}, "accept_unproven": None,
-        "max_proof_age": 300.0, "margin": "100", "nodes": NODES, "playbook": "resume.yml", "direction": direction,
-        "window_limit": 0,
+        "max_proof_age": 300.0, "margin": "100", "nodes": plan["nodes"], "playbook": "resume.yml",
+        "direction": direction, "window_limit": 0,
     }  # fmt: skip
     lock = {"epoch": 2, "document": {"unfinished": True, "direction": direction}}
     return Given.of({"known": known, "lock": lock, "stopped": [GONE, GONE], **results})
@@ -86,15 +84,6 @@ def test_a_live_bound_is_not_raised_under_a_node_that_was_lost_at_its_stop(monke
     assert rollback._read_back(None, run, Raised(set_to="1010", given_out="1000"), was_raised=False) == raise_to
 
 
-def test_a_run_does_not_rely_on_sides_that_the_run_before_has_changed_since_the_plan(monkeypatch):
-    monkeypatch.setattr(prepare, "_prepare_outage", lambda *_given: pytest.fail("It has written the stale sides."))
-    planned, now = ({"sides": {"nodes": {"a": HELD, "b": side}}} for side in (HELD, ORDERS))
-    plan = {"record": planned, "accounted_for": NODES}
-    with pytest.raises(Refusal) as refused:
-        prepare.prepare(Mock(), given("reverse", plan, lock={"epoch": 2, "document": now}))
-    assert refused.value.code == "plan-stale"
-
-
 def failed(code, **more):
     return {**Refusal(code, "It has failed.").result(), "failed": True, **more}
 
@@ -102,6 +91,14 @@ def failed(code, **more):
 @pytest.mark.parametrize(("told", "now"), [({"held": True}, ["b"]), ({"held": False}, []), ({}, [])])
 def test_a_node_whose_files_have_changed_lets_the_others_start_only_while_its_hold_is_in_place(told, now):
     assert starts_at_goal(given("rename", RENAMING, started=[failed("config-changed", **told), {}])).now == now
+
+
+@pytest.mark.parametrize(("second", "now"), [("No route to 10.0.0.2", []), ("Too many open files", ["c"])])
+def test_the_third_node_is_tried_unless_two_have_died_of_one_cause_whatever_the_advice(second, now):
+    causes = ("No route to 10.0.0.1", second)
+    starts = [FailedStart("node-unhealthy", "It has no process.", "See its log.", one).result() for one in causes]
+    run = given("migrate", {"nodes": [*NODES, "c"]}, stopped=[GONE] * 3, started=[*starts, {}])
+    assert starts_at_goal(run).now == now
 
 
 @pytest.mark.parametrize("code", ["node-still-running", "config-not-writable"])
