@@ -111,11 +111,11 @@ def unreachable(number):
         (None, "without --limit"),
     ],
 )
-def test_only_a_node_that_does_not_answer_may_have_to_leave_its_group(look, do):
+def test_only_a_node_that_does_not_answer_may_have_to_be_confirmed_down(look, do):
     nodes = [fleets.node(1), fleets.node(2), fleets.node(3, look=look)]
     (refusal,) = plan(nodes)["services"]["orders"]["refusals"]
     assert refusal["code"] == "node-unreachable" and do in refusal["do"]
-    assert ("take it out" in refusal["do"]) == bool(look and look.get("unreachable"))
+    assert ("timelock_confirmed_down" in refusal["do"]) == bool(look and look.get("unreachable"))
 
 
 @pytest.mark.parametrize(
@@ -246,7 +246,7 @@ def test_a_service_is_refused_when_one_node(what, change, code):
             {"record": fleets.record(identity={**fleets.IDENTITY, "position": 1001})},
             "kvs-identity",
         ),
-        ("has a record with other nodes", {"record": fleets.record(nodes=["orders-1"])}, "inventory-changed"),
+        ("has a record with other nodes", {"record": fleets.record(nodes=["orders-4"])}, "inventory-changed"),
     ],
 )
 def test_a_service_is_refused_when_its_store(what, more, code):
@@ -321,9 +321,10 @@ def test_once_the_store_is_invalidated_a_run_goes_on_without_a_node_that_is_gone
     gone = plan(held, fleets.invalidated(record=record), listed)
     assert codes(gone) == []
     (note,) = [note for note in gone["services"]["orders"]["notes"] if note.startswith("orders-3: on record, and not")]
-    assert note.endswith("run migrate.yml before it starts")
+    assert note.endswith("see the status before it starts")
+    replaced = {**record, "nodes": ["orders-1", "orders-4"]}
+    assert codes(plan(held, fleets.invalidated(record=replaced), listed)) == []
     for changed in (
-        {"nodes": ["orders-1", "orders-4"]},
         {"numbers": {"bound": "1999999"}},
         {"direction": "reverse"},
         {"numbers": {}},
@@ -350,10 +351,10 @@ def test_before_that_it_does_so_only_where_its_operator_names_the_node(mode, rea
     store["sessions"] = store["sessions"][:2] if mode == "leader" else []
     planned = plan(made, store, accept_unproven=reason)
     assert codes(planned) == refused
-    notes = [note for note in planned["services"]["orders"]["notes"] if "orders-3: on record, and not" in note]
-    assert [note.startswith(f"accepted unproven ({reason}): ") for note in notes] == ([] if refused else [True])
+    notes = [note for note in planned["services"]["orders"]["notes"] if "orders-3 leaves the record" in note]
+    assert [note.startswith("accepted unproven (") for note in notes] == ([] if refused else [True])
     newcomer = {**store, "record": fleets.record(nodes=["orders-1", "orders-3"])}
-    assert "inventory-changed" in codes(plan(made, newcomer, accept_unproven=reason))
+    assert codes(plan(made, newcomer, accept_unproven=reason)) == refused
 
 
 def test_a_run_goes_on_with_another_store_where_its_operator_says_why():

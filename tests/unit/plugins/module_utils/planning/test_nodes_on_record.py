@@ -53,7 +53,7 @@ def test_a_namespace_is_left_without_a_dropped_node_only_if_that_is_confirmed_to
 @pytest.mark.parametrize("old", [2_000_010, 2_000_900])
 def test_a_rename_is_renamed_back_though_the_only_node_that_had_the_new_namespace_is_gone(old):
     def store(**more):
-        return fleets.invalidated(corroboration=[{"source": "_punch", "number": 2_000_400}], **more)
+        return fleets.invalidated(corroboration=[{"source": "punch table", "number": 2_000_400}], **more)
 
     record = {**RENAMING, "numbers": MIGRATED["numbers"], **noted(SHOP, SHOP, SHOP, open=SHOP)}
     asked = {"store": store, "fresh": {"orders": old, "shop": 2_000_500}}

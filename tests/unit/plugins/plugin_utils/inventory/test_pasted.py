@@ -30,7 +30,7 @@ def limit(name: str) -> list[str]:
 @pytest.mark.parametrize("name", NAMES)
 def test_the_command_that_status_names_has_hosts_and_what_is_on_record_as_they_are(name):
     def pasted(state: str, **record: object) -> list[str]:
-        store = fleets.invalidated(record=fleets.record(**record))
+        store = fleets.invalidated(record=fleets.record(nodes=[name], **record))
         settings = fleets.settings(playing=[name])
         held = {**fleets.nodes(state)[0], "name": name}
         plan = plan_fleet([held], {"orders": store}, {"refusals": [], "namespaces": ["orders"]}, settings)

@@ -38,14 +38,11 @@ def test_a_hold_says_who_and_how_to_release_it_and_has_one_key_that_is_no_block(
         (
             "migrate.yml",
             "still active, and not that a node may migrate itself,\n# and neither calls the service wrong, nor names"
-            " kvs-identity, inventory-changed or a node that could not be looked at:\n#   mv ",
+            " kvs-identity, inventory-changed or a node that could not be looked at,\n# and the file that is kept is"
+            " not for TimeLock:\n#   mv ",
         ),
-        (
-            "reverse.yml",
-            "only if status.yml says that the store of the service is still invalidated, and the file that is kept is"
-            " for\n# TimeLock: one for embedded timestamps must not start then:\n#   mv ",
-        ),
-        ("rename_namespace.yml", "only if no node of the service has its new namespace yet"),
+        ("reverse.yml", "Never release it by hand"),
+        ("rename_namespace.yml", "Never release it by hand"),
         ("repair.yml", "still active,\n# and neither calls the service wrong, nor names kvs-identity"),
     ],
 )
@@ -55,6 +52,7 @@ def test_a_hold_names_resume_and_abort_and_what_allows_to_release_it_by_hand(bes
     text = disk.read(beside.path)
     assert b"atlasdb.timelock.resume" in text and b"atlasdb.timelock.abort" in text
     assert while_what.encode() in text
+    assert (b" mv " in text) != while_what.startswith("Never")
     disk.move(hold.read_marker(beside)["kept"], beside.path)
     assert hold.retake(beside, hold.read_marker(beside), None)
     assert disk.read(beside.path) == text

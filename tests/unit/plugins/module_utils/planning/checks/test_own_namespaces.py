@@ -32,13 +32,17 @@ def asked(nodes, store, gone=True, take_over=None):
         (nodes(), fleets.invalidated()),
         (nodes("timelock"), fleets.store()),
         (nodes(adopt_namespace=True), fleets.store()),
-        (nodes(), fleets.store(record=fleets.record(namespace="shop", rename_to="orders"))),
         (nodes("timelock"), fleets.invalidated(record=fleets.record(**ELSEWHERE))),
     ],
-    ids=["an unfinished run", "one that ended", "an invalidated store", "nodes", "the inventory", "a rename", "both"],
+    ids=["an unfinished run", "one that ended", "an invalidated store", "nodes", "the inventory", "both"],
 )
 def test_a_namespace_is_the_services_own_by(service, store):
     assert asked(service, store) == ["orders"]
+
+
+def test_both_namespaces_of_an_unfinished_rename_are_its_own_though_its_nodes_have_only_one():
+    record = fleets.record(direction="rename", namespace="shop", rename_to="orders")
+    assert asked(nodes("held"), fleets.invalidated(record=record)) == ["orders", "shop"]
 
 
 @pytest.mark.parametrize(

@@ -128,7 +128,7 @@ def test_it_goes_on_without_a_node_that_its_operator_says_is_gone_for_good():
     assert codes(plan(made, record=BEGUN, listed=("orders", "shop"))) == ["inventory-changed"]
     planned = plan(made, record=BEGUN, listed=("orders", "shop"), accept_unproven="orders-3 was destroyed")
     assert codes(planned) == []
-    assert "orders-3: on record, and not in the group any more" in " ".join(planned[1]["notes"])
+    assert "orders-3 is down, so orders-3 leaves the record" in " ".join(planned[1]["notes"])
 
 
 def test_it_ends_even_where_every_node_has_the_new_name():
@@ -164,8 +164,8 @@ BOTH = ("orders", "shop")
 
 @pytest.mark.parametrize("direction", ["rename", "migrate"])
 @pytest.mark.parametrize("namespaces", [("shop", "orders", "orders"), ("orders", "shop", "orders")])
-def test_the_number_of_each_namespace_is_held_against_what_is_known_of_that_one(direction, namespaces):
-    """What was noted down by wall clock after a node was renamed is from the new one; on record is one of the old."""
+def test_the_higher_of_the_two_namespaces_is_held_against_what_is_known(direction, namespaces):
+    """What was noted down by wall clock after a node was renamed is from the new one."""
     store = {**fleets.invalidated(), "corroboration": [{"source": "punch table", "number": 2_000_500}]}
     record = {**BEGUN, "numbers": {"bound": "2000000", "fresh": "2000100"}}
     made = nodes("timelock", "timelock", "held", namespaces=namespaces)
@@ -177,7 +177,8 @@ def test_the_number_of_each_namespace_is_held_against_what_is_known_of_that_one(
 
     assert not wrong(2_000_101, 2_000_501)
     (first, *_others) = namespaces
-    assert wrong(2_000_100, 2_000_501) == (first == "orders")
+    assert not wrong(2_000_100, 2_000_501), "a resumed rename records the higher of the two"
+    assert wrong(2_000_100, 2_000_100)
     assert wrong(2_000_101, 2_000_500) == (first == "shop")
 
 

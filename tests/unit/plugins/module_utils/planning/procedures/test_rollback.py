@@ -135,7 +135,7 @@ def test_it_goes_on_without_a_node_that_its_operator_says_is_gone_for_good(began
     assert codes(plan(made, MIGRATED, record)) == ["inventory-changed"]
     _fleet, service = plan(made, MIGRATED, record, accept_unproven="orders-3 was destroyed")
     assert (service["refusals"], service["todo"]) == ([], "reverse")
-    assert "orders-3: on record, and not in the group any more" in " ".join(service["notes"])
+    assert "orders-3 is down, so orders-3 leaves the record" in " ".join(service["notes"])
 
 
 @pytest.mark.parametrize(
