@@ -84,6 +84,7 @@ def test_a_start_that_fails_in_the_background_is_refused_with_its_cause_and_not_
     done(host.online("timelock", wait=False, **failing))
     failed = refused(host.online("timelock", **failing), "node-unhealthy")
     assert "no route to the vault" in failed["found"] and failed["switched"] and not failed.get("proofs")
+    assert "no route to the vault" in failed["cause"]
     assert starts.read_text() == "\n"
     assert done(host.online("timelock"))["started"]
 

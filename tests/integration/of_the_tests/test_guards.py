@@ -337,9 +337,9 @@ GUARDS = {
     "a_node_that_serves_shows_its_session_now": Guard(
         "planning/sessions/visibility.py", "service.record.unfinished or node.is_down", NEXT, "True",
     ),
-    "only_a_namespace_that_a_node_has_is_left_again": Guard("planning/facts.py", " and bool(self.renamed)", NEXT, ""),
+    "only_a_namespace_that_was_opened_is_left_again": Guard("planning/facts.py", " and self.may_be_renamed", NEXT, ""),
     "a_rename_back_is_not_undone_before_it_has_ended": Guard(
-        "planning/facts.py", ' and not document.get("renames_back")', NEXT, "",
+        "planning/facts.py", ' and (self.is_cornered or not document.get("renames_back"))', NEXT, "",
     ),
     "a_rename_back_goes_above_the_new_namespace": Guard(
         "planning/procedures/rename.py", "if service.is_to_be_renamed_back else", NEXT, "if False else",
@@ -565,7 +565,7 @@ GUARDS = {
         "procedures/standing.py", ' and result.get("held")', f"{UNITS}/procedures/test_standing.py", "",
     ),
     "a_lost_node_of_a_migrated_service_was_seen_on_timelock": Guard(
-        "planning/sides.py", " and was_seen", f"{PLAN}/test_sides.py", "",
+        "planning/sides.py", " and has_ended(service)", f"{PLAN}/test_sides.py", "",
     ),
     "ts_speaks_only_for_the_nodes_of_its_own_migration": Guard(
         "planning/sides.py", " and not has_ended(service)", f"{PLAN}/test_sides.py", "",
@@ -592,7 +592,29 @@ GUARDS = {
     "no_abort_puts_back_a_rollback_that_has_changed_a_file": Guard(
         "planning/ways_out.py", "service.live or service.embedded or ", f"{PLAN}/test_ways_out.py", "",
     ),
-    "the_sides_on_record_are_current": Guard("planning/facts.py", " and is_current", f"{PLAN}/test_sides.py", ""),
+    "the_sides_on_record_are_current": Guard(
+        "planning/facts.py", 'noted.get("epoch") == self.record.epoch or is_untouched', f"{PLAN}/test_sides.py", "True",
+    ),
+    "the_sides_on_record_are_of_this_timeline": Guard(
+        "planning/facts.py", 'noted.get("timeline") != (self.store.get("identity") or {}).get("timeline")',
+        f"{PLAN}/test_sides.py",
+    ),
+    "the_sides_at_the_lock_are_as_planned": Guard("stores/lock.py", 'document.get("sides") != claim.planned', STEPS),
+    "a_dropped_node_on_another_side_is_in_the_way": Guard(
+        "planning/checks/unlisted_nodes.py", "if elsewhere:", f"{PLAN}/test_nodes_on_record.py", "if False:",
+    ),
+    "a_rename_that_was_opened_is_renamed_back": Guard(
+        "planning/ways_out.py", "service.may_be_renamed", f"{PLAN}/test_nodes_on_record.py", "service.renamed",
+    ),
+    "a_node_that_runs_is_not_confirmed_down": Guard(
+        "planning/confirmation.py", "node.running or node.serves_unseen", f"{PLAN}/test_confirmation.py",
+    ),
+    "a_session_may_be_of_the_old_namespace": Guard(
+        "procedures/coordinator.py", "_may_be_on_old_namespace(caller, given.known)", STEPS,
+    ),
+    "no_node_is_put_back_beside_a_second_service": Guard(
+        "procedures/failure/steps.py", "check_second_service(caller, given, store)", STEPS,
+    ),
     "leave_to_start_is_on_record": Guard("procedures/migrate.py", ", **leave_for_goal(given, is_open=True)", STEPS, ""),
     "leave_to_go_back_is_on_record": Guard(
         "procedures/failure/steps.py", "given.bound.ts or given.idle_so_far.nodes or ", STEPS, "False and ",

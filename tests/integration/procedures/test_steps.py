@@ -605,6 +605,13 @@ def test_the_others_are_put_back_only_if_that_node_cannot_live_on_the_other_side
     assert (chosen["way"], chosen["nodes"]) == ("back" if nodes else "elsewhere", nodes)
 
 
+def test_a_session_stops_a_rename_without_a_node_while_nobody_uses_the_new_namespace(world):
+    run = without_the_second(begun(world, "rename", "lock"), "held").until("quiet_stop")
+    run.known["all_are_down"] = False
+    world.connect()
+    assert_refuses(run, "quiet_stop", "kvs-session-open")
+
+
 @pytest.mark.parametrize(("stop", "code"), [(NO_ROOM, None), (LOST, None), (OVERWRITTEN, "hold-impossible")])
 def test_a_node_that_is_gone_on_record_may_fail_its_next_stop_for_a_cause_of_its_own(world, stop, code):
     run = begun(world, "migrate", "read")

@@ -188,7 +188,7 @@ def settings(**more) -> dict:
 
 def telling(members: list, settings: dict) -> list:
     """``members`` with the reasons among ``settings``, which are their service's and no longer among those then."""
-    reasons = {name: settings.pop(name) for name in REASONS if name in settings}
+    reasons = {name: settings.pop(name) for name in (*REASONS, "confirmed_down") if name in settings}
     return [{**node, **reasons} for node in members]
 
 

@@ -66,7 +66,7 @@ def settings_of(command):
         "resume.yml": {"way_out": "resume", **lost},
         "abort.yml": {"way_out": "abort", **lost},
         "migrate.yml": {},
-        "repair.yml": {"repair": True},
+        "repair.yml": {"repair": True, "confirmed_down": given.get("confirmed_down", "").split(",")},
         "rename_namespace.yml": {"direction": "rename", "rename_to": given.get("rename_to")},
         "reverse.yml": {"direction": "reverse", **lost},
     }[playbook]
@@ -97,6 +97,7 @@ STATES = {
     ),
     "invalidated by hand": ((("leader down",) * 3, fleets.invalidated, None, fleets.TIMELOCK), {
         "first": "proof-missing", "then": "repair.yml",
+        "otherwise": f"repair.yml {LIMIT} -e timelock_confirmed_down={','.join(NAMES)}",
     }),
     "migrated": ((SERVING, fleets.invalidated, ENDED), {}),
     "one migrated node is down": (((*SERVING[:2], DEAD[0]), fleets.invalidated, ENDED), {"then": RESUME}),

@@ -52,7 +52,7 @@ def test_a_list_with_fewer_servers_than_a_cluster_has_is_noted(count):
 )
 def test_a_host_that_has_answered_is_not_taken_for_gone(how, said, do):
     refusal = plan(lambda look: (look.clear(), look.update({how: True, "msg": said})))["refusals"][0]
-    assert do in refusal["do"] and "take it out" not in refusal["do"]
+    assert do in refusal["do"] and "timelock_confirmed_down" not in refusal["do"]
 
 
 @pytest.mark.parametrize(
