@@ -308,7 +308,8 @@ def test_a_client_that_takes_a_block_in_the_window_keeps_the_node_held_until_it_
 
         stray.close()
         services.load()
-        resumed = services.type(run.commands[0])
+        assert f"resume.yml --limit {service.name}" in services.type(run.commands[0]).output, run.tail
+        resumed = services.play("resume.yml", "--limit", service.name)
         assert resumed.ok, resumed.tail
         services.assert_migrated()
 

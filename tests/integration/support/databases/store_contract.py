@@ -240,6 +240,16 @@ class Contract:
         (winner,) = [result for result in results if not isinstance(result, Refusal)]
         assert winner.epoch == 2
 
+    def test_a_note_without_a_guard_is_written_only_while_no_run_has_the_lock(self, place, opened):
+        store, changes = opened(place.kvs), {"shortfalls": {"orders": {"first": "7", "last": "8"}}}
+        locked = take(store, "one")
+        assert refused(store.note, None, changes, False).code == "operator-locked"
+        assert store.record() == locked
+        before = store.note(Guard("one", 1), {}, True)
+        store.note(None, changes, False)
+        after = store.record()
+        assert (after.epoch, after.holder, after.document) == (1, None, {**before.document, **changes})
+
     def test_what_is_noted_stays_and_numbers_only_grow(self, place, opened):
         store, words = opened(place.kvs), "it's ünïcode %s"
         guard = Guard("one", take(store, "one").epoch)

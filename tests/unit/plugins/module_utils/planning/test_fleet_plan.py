@@ -352,7 +352,7 @@ def test_before_that_it_does_so_only_where_its_operator_names_the_node(mode, rea
     planned = plan(made, store, accept_unproven=reason)
     assert codes(planned) == refused
     notes = [note for note in planned["services"]["orders"]["notes"] if "orders-3 leaves the record" in note]
-    assert [note.startswith("accepted unproven (") for note in notes] == ([] if refused else [True])
+    assert [note.startswith(f"accepted unproven ({reason}): ") for note in notes] == ([] if refused else [True])
     newcomer = {**store, "record": fleets.record(nodes=["orders-1", "orders-3"])}
     assert codes(plan(made, newcomer, accept_unproven=reason)) == refused
 
