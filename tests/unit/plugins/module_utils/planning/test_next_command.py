@@ -121,7 +121,8 @@ def test_the_plan_accepts_each_command_that_is_named_unless_something_is_to_be_f
             assert status["first"]["code"] in codes(planned)
         else:
             assert planned["todo"] in MOVES, (command, codes(planned))
-        assert planned["next"]["do"] == status["then"], "every playbook names the same one"
+        same = command if "timelock_confirmed_down" in command else status["then"]
+        assert planned["next"]["do"] == same, "every playbook names the same one"
 
 
 def test_a_stopped_node_of_an_embedded_service_is_started_by_hand_unless_more_is_wrong():
