@@ -70,9 +70,11 @@ def _search(tries, mutant):
     name, edits, seeds = mutant
     with edited(edits):
         migrated = {}
-        for seed in seeds[:tries]:
-            if finding := Draw(seed, migrated).judge():
-                return f"found after {seed + 1:5}  {name}: {finding.kind}"
+        found = next(((seed, one) for seed in seeds[:tries] if (one := Draw(seed, migrated).judge())), None)
+    if found:
+        seed, finding = found
+        assert not Draw(seed, {}).judge(), f"the history of seed {seed} goes wrong in the product as it is"
+        return f"found after {seed + 1:5}  {name}: {finding.kind}"
     return f"not found in {len(seeds[:tries]):4}  {name}" if seeds else f"not reached        {name}"
 
 

@@ -111,7 +111,8 @@ class Simulation:
             raise Violation(f"a refusal is cured by repeating the command: {shown.refused[0]}")
 
     def _snapshot(self):
-        return self.world.store, self.world.record, [(host.client, host.content) for host in self.world.hosts]
+        world = self.world
+        return world.store, world.record and world.record.epoch, [(host.client, host.content) for host in world.hosts]
 
     def _run(self, text, events_at):
         world, playbook, calls = self.world, text.split()[0], collections.Counter()

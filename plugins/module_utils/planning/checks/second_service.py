@@ -50,9 +50,6 @@ def find_second_service(service: Service) -> list[Refusal]:
     store = service.store
     if not store.get("sessions") or service.run_is_at_it or not has_moved_since_stop(store):
         return []
-    # Nodes that were put back have taken a block themselves.
-    if not any(node.hold for node in service.nodes) and service.record.was_put_back:
-        return []
     if any(node.running and not node.is_down for node in service.nodes):
         return []
     sides, stopped = sides_now(service), [node.name for node in service.nodes if node.is_down and not node.running]
