@@ -12,7 +12,9 @@ description:
   - Decides what would be done with each service. Uses the result of M(atlasdb.timelock.client_config_info) for every
     node, and queries TimeLock and each service's store.
   - Returns every refusal, for all services at once, and not only the first one.
-  - Writes nothing, and creates no namespace on TimeLock. Consumes timestamps only with O(fresh_timestamps).
+  - Creates no namespace on TimeLock, and consumes timestamps only with O(fresh_timestamps).
+  - Writes nothing, unless it refuses a TimeLock that is less than 20 timestamps behind. It then counts its own
+    timestamps in the service's record, so that repeating it does not close the gap.
   - Does not fail if a service is refused. See RV(refused).
 extends_documentation_fragment:
   - atlasdb.timelock.timelock
