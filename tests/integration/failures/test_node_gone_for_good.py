@@ -90,13 +90,16 @@ def test_a_way_back_goes_on_without_it_and_where_too_few_are_left_to_elect_a_lea
             gone.destroy()
         assert not run.ok
         assert services.store(gone.service)[0] == INVALIDATED
-        gone.refuse_what_does_not_name_it("reverse.yml")
-        run = services.play("reverse.yml", *gone.named())
-        assert not run.ok
+        run = services.play("reverse.yml")
+        assert any("node-unreachable" in reason for reason in run.reasons), run.tail
+        gone.leave_out()
+        # By the record it cannot be on TimeLock any more, so the rollback needs no word on it.
+        run = services.play("reverse.yml")
+        assert not run.ok and f"{gone.node.name}: on record, and not in the group any more." in run.output, run.tail
         assert "1 of 2 nodes that elect a leader are there" in run.output, run.tail
         gone.kept.stop()
         _lead_alone(gone.kept, gone.service)
-        run = services.play("reverse.yml")
+        run = services.play("reverse.yml", *gone.named())
         assert run.ok, run.tail
         assert (services.store(gone.service)[0], gone.kept.mode()) == (ACTIVE, "leader")
         gone.kept.fresh()

@@ -60,7 +60,7 @@ def test_one_run_takes_each_service_its_own_way_and_begins_nothing(lab, tmp_path
         kill_at(services, "migrate.yml", "end-invalidate", "--limit", invalidated.name)
         new = f"new-{renaming.name}"
         rename = ("--limit", renaming.name, "-e", f"timelock_rename_to={new}")
-        kill_at(services, "rename_namespace.yml", "end-rename_read_back", *rename)
+        kill_at(services, "rename_namespace.yml", "begin-rename_read_back", *rename)
         down.nodes[0].kill()
         process = untouched.nodes[0].process()
 
