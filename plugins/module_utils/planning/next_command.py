@@ -23,7 +23,6 @@ from .nodes import EMBEDDED_MODES, HELD, Node
 from .service import plan_service
 from .service_plan import ServicePlan
 from .sides import origin_of, sides_that_count
-from .starts import EMBEDDED
 from .ways_out import ABORT, RESUME, Choice, asking, choose, number_to_vouch_for, takes_nodes_along, timelock_is_away
 
 MIGRATE_ALL = "migrate.yml"
@@ -178,8 +177,9 @@ def _only_stopped(service: Service, refusals: Sequence[Mapping[str, Any]]) -> li
 
 def _left_stopped(service: Service) -> list[Node]:
     """Return the nodes that are down, and may start where the service was. A run puts back only those that ran."""
-    origin, login = origin_of(service), (service.store.get("fence") or {}).get("state")
-    is_shut_out = origin == EMBEDDED and login and not login["enabled"]
+    origin, fence = origin_of(service), service.store.get("fence") or {}
+    is_fenced = (login := fence.get("state")) and not login["enabled"]
+    is_shut_out = is_fenced and any(node.config["login"] == fence["old"] for node in service.read)
     if origin is None or is_shut_out or service.holder or set(sides_that_count(service).values()) - {origin, HELD}:
         return []
     present = [node for node in service.nodes if not node.is_absent]

@@ -138,6 +138,10 @@ def _is_still_on_timelock(service: Service) -> bool:
     """Whether a rollback has changed neither store nor file of a service that had been migrated to the end."""
     bound = service.record.numbers.get("bound")
     undoes_a_migration = bound is not None and int(bound) == service.store.get("backup") and not has_ended(service)
+    # An operator who was told to write the former login into a file has changed it too.
+    fence = service.record.document.get("fence")
+    if fence and any(node.config["login"] == fence["old"] for node in service.read):
+        return False
     return not (service.live or service.embedded or undoes_a_migration) and has_served(service)
 
 

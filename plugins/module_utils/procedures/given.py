@@ -122,6 +122,8 @@ class Part(NamedTuple):
     """Whether the run can go on if the node fails before its start, since the record stands in for its proofs."""
     anew: bool
     """Whether its file is made anew, from a corrected inventory."""
+    new_list: bool
+    """Whether its file is for TimeLock already, and gets the inventory's list of servers."""
     has_stop_hook: bool
     """Whether any node of the service has atlasdb_before_stop_tasks."""
     fenced: bool

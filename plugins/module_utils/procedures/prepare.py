@@ -17,6 +17,7 @@ from ..planning.service_plan import ServicePlan
 from ..stores.clients.sessions import HOSTS
 from ..stores.interface import INVALIDATE, LET_IN, OPEN, RESTORE, SHUT_OUT
 from ..stores.record import Document
+from ..timelock.servers import in_order
 from .checks.migration import require_planned, require_timelock_above
 from .checks.rollback import require_same_procedure
 from .coordinator import Coordinator, ask_timelock, update_record
@@ -158,10 +159,18 @@ def _part_of(node: str, known: Known) -> Part:
     goes_on = plan.todo != GO_BACK
     return Part(
         run=known.run, stops=node in plan.nodes_to_stop, stages=node in _nodes_to_stage(plan),
-        is_accounted_for=node in plan.accounted_for, anew=node in plan.corrected,
+        is_accounted_for=node in plan.accounted_for, anew=node in plan.corrected, new_list=_gets_new_list(node, known),
         has_stop_hook=known.has_stop_hook, fenced=goes_on and known.fenced,
         watches_store=goes_on and (known.fenced or known.view["kind"] == HOSTS),
     )  # fmt: skip
+
+
+def _gets_new_list(node: str, known: Known) -> bool:
+    """Return whether the run brings a list, or is a migration that starts a node which was held with another one."""
+    used = known.plan.used_servers.get(node)
+    has_another = used is not None and in_order(list(used)) != in_order(known.timelock["servers"])
+    is_taken_along = known.direction == MIGRATE and node not in known.plan.corrected
+    return known.direction == NEW_LIST or (is_taken_along and has_another)
 
 
 def _nodes_to_stage(plan: ServicePlan) -> list[str]:

@@ -36,10 +36,11 @@ def has_moved_since_stop(store: StoreLook) -> bool:
     return 0 < before < bound and any(int(witness["number"]) > before for witness in store["corroboration"])
 
 
-def refuse_second_service(bound: int | None, sessions: Sequence[Session]) -> Refusal:
-    """Return the refusal for a live timestamp service, which has one of the ``sessions``."""
+def refuse_second_service(bound: int | None, sessions: Sequence[Session], may_run: Sequence[str]) -> Refusal:
+    """Return the refusal for a live timestamp service, unless the ``sessions`` are of nodes that ``may_run``."""
+    state = f"may be live, unless it is {', '.join(may_run)}: no other" if may_run else "is live: no"
     found = (
-        f"A second timestamp service is live: no node serves, but the bound has moved to {bound}, and the store has"
+        f"A second timestamp service {state} node serves, but the bound has moved to {bound}, and the store has"
         f" sessions of others: {describe_sessions(sessions)}."
     )
     return Refusal("second-timestamp-service", found)
@@ -53,11 +54,12 @@ def find_second_service(service: Service) -> list[Refusal]:
     if any(node.running and not node.is_down for node in service.nodes):
         return []
     sides, stopped = sides_now(service), [node.name for node in service.nodes if node.is_down and not node.running]
-    hosts = [host for name, host in service.request.hosts.items() if name not in stopped and sides.get(name) != HELD]
+    may_run = [name for name, side in sides.items() if name not in stopped and side != HELD]
+    hosts = [host for name, host in service.request.hosts.items() if name in may_run]
     own = AddressSet([address for host in hosts for address in service.request.resolve(host)])
     others = strangers(store["sessions"], AddressSet(known_clients(service)), store["view"])
     sessions = [session for session in others if session["address"] not in own]
-    return [refuse_second_service(store["bound"], sessions)] if sessions else []
+    return [refuse_second_service(store["bound"], sessions, may_run)] if sessions else []
 
 
 def check_no_second_service(service: Service, _course: Course) -> list[Refusal]:

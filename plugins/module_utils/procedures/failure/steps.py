@@ -65,7 +65,7 @@ def check_second_service(caller: Coordinator, given: Given, store: Result) -> Re
     if may_serve or not has_moved_since_stop(cast(StoreLook, store)):
         return None
     sessions = read_sessions(caller, given, refuse=False)["sessions"]
-    return refuse_second_service(store["bound"], sessions) if sessions else None
+    return refuse_second_service(store["bound"], sessions, may_run) if sessions else None
 
 
 def _was_running(given: Given, node: str) -> bool:

@@ -41,7 +41,7 @@
         atlasdb_timelock_block: "{{ timelock_client_block }}"
         atlasdb_reverse: "{{ timelock_reversing }}"
         atlasdb_rename_to: "{{ timelock_namespace if timelock_renaming else '' }}"
-        atlasdb_new_list: "{{ timelock_request.direction == 'new list' }}"
+        atlasdb_new_list: "{{ timelock_part.new_list }}"
         atlasdb_anew: "{{ timelock_part.anew }}"
         atlasdb_run: "{{ timelock_part.run }}"
         timelock_judges: "{{ timelock_part.is_accounted_for | default(false) }}"
