@@ -16,6 +16,7 @@ __all__ = ["lab"]
 NUMBERS = range(1, 2)
 
 
+@pytest.mark.long("draws")
 def test_services_that_go_through_random_faults_end_migrated_and_no_timestamp_goes_back(lab, tmp_path):
     told = batches.run_batch(lab, tmp_path / "batch", NUMBERS)
     assert told.wrong == []

@@ -132,6 +132,7 @@ def test_nodes_that_do_not_start_at_the_end_of_a_rehearsal_are_started_by_the_pr
         services.assert_as_before()
 
 
+@pytest.mark.long("faults")
 def test_a_migration_rolls_back_without_a_timelock_that_is_gone_before_any_node_was_on_it(lab, tmp_path, timelock):
     with fleet(lab, tmp_path, 2) as services:
         services.set(**QUICK, timelock_timeout=seconds_by(tmp_path / "gone", 30, 3))

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import steps_of
 
 from histories.controller import simulating
 from histories.history import Command, Event, History
@@ -102,6 +103,37 @@ def test_repeating_a_command_does_not_bring_a_timelock_up_that_is_behind(monkeyp
         assert simulation.screen.refused in (("timelock-behind-backup",), ("reverse-timelock-lost",))
     simulation.replay([Event("elect"), Command(command)])
     assert len(serving(simulation)) == 3
+
+
+def test_a_migration_rolls_back_without_a_timelock_that_is_gone_before_any_node_was_on_it():
+    simulation = after(Command("migrate.yml", (Event("lose_timelock", None, "read_back"),)))
+    assert "the run has rolled it back" in simulation.screen.text
+    assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE))
+
+
+@pytest.mark.parametrize(
+    ("before", "command", "procedure", "origin", "goal"),
+    [((), "migrate.yml", "migrate", None, "orders"), ((MIGRATE,), RENAME, "rename", "orders", "sales")],
+)
+def test_after_a_kill_at_any_step_resume_reaches_the_goal_and_abort_the_origin(
+    before, command, procedure, origin, goal
+):
+    for step in steps_of(procedure)[1:]:
+        for way_out, source in (("resume.yml", goal), ("abort.yml", origin)):
+            simulation = after(*before, Command(command, (Event("kill", None, step),)), Command(way_out))
+            assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE), source), simulation.story
+
+
+def test_a_node_without_a_former_file_does_not_serve_alone_while_the_others_may_return():
+    killed = Command("reverse.yml", (Event("kill", None, "reverse_start_first"),))
+    simulation = after(MIGRATE, Event("rebuild", ONE), killed, Event("die", TWO), Event("die", THREE))
+    simulation.replay([Command("resume.yml"), Event("come_back", TWO), Event("come_back", THREE)])
+    assert serving(simulation) == dict.fromkeys((TWO, THREE))
+
+
+def test_a_client_that_comes_between_the_check_of_sessions_and_the_reading_of_ts_keeps_the_nodes_held():
+    simulation = after(Command("migrate.yml", (Event("start_stray", None, "read", 1),)))
+    assert simulation.world.stray.client and not serving(simulation)
 
 
 def test_a_seed_always_gives_the_same_history_and_that_can_be_replayed():

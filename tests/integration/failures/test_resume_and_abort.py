@@ -43,7 +43,7 @@ DID = {
 @pytest.mark.parametrize(
     ("playbook", "waves", "at_once"),
     [
-        ("abort.yml", [2, 3], 1),
+        pytest.param("abort.yml", [2, 3], 1, marks=pytest.mark.long("kills")),
         pytest.param("abort.yml", [5], 2, marks=pytest.mark.long("kills")),
         pytest.param("resume.yml", [1, 4], 1, marks=pytest.mark.long("kills")),
         pytest.param("resume.yml", [5], 2, marks=pytest.mark.long("kills")),

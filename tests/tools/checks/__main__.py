@@ -77,7 +77,7 @@ STORES = [
     first("store", suites.store, "integration"),
     then("molecule", suites.molecule),
     then("properties", suites.properties, reads=("plugins/", "tests/conftest.py", "tests/unit/")),
-    then("histories", suites.histories, reads=(*COLLECTION, "tests/histories/")),
+    then("histories", suites.histories, reads=(*COLLECTION, "tests/integration/histories/")),
 ]
 FLEETS = [
     first("stories", suites.stories, "integration"),

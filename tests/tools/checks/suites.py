@@ -63,7 +63,7 @@ def properties(log: Log) -> None:
 
 def histories(log: Log) -> None:
     """Two thousand histories of several runs, in the simulator."""
-    path = f"{os.environ['ANSIBLE_COLLECTIONS_PATH']}:{ROOT / 'tests'}"
+    path = f"{os.environ['ANSIBLE_COLLECTIONS_PATH']}:{ROOT / INTEGRATION}"
     log.run(sys.executable, "-m", "histories", "--count=2000", "--jobs=1", env={**os.environ, "PYTHONPATH": path})
 
 

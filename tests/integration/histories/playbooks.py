@@ -16,7 +16,7 @@ import yaml
 
 from .templates import ASSIGNED, GLOBALS, OMIT, Scope, compile_value, compile_variables
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 ROLES = ("atlasdb", "timelock")
 SKIPPED = {"skipped": True, "changed": False}
 _INHERITED = ("run_once", "ignore_errors", "ignore_unreachable", "any_errors_fatal")
