@@ -286,6 +286,7 @@ class WorkloadInfo(TypedDict, total=False):
     stop_seconds: int  # How long a pod serves on after it is told to end. [0.5.0]
     starts_in_turn: bool  # Whether each pod waits for the one before it. [0.5.0]
     can_surge: bool  # Whether a rollout starts a second pod beside its only one. [0.5.0]
+    autoscalers: dict[str, int]  # The highest number of replicas that each may ask for. [0.6.0]
 
 
 class Rendered(TypedDict, total=False):

@@ -167,6 +167,7 @@ Where timestamps come from:
   second-timestamp-service: |
     *Plan, window, status.* The bound rose while no node served, and another client has a session at the store. It may
     issue timestamps from a block of its own, as a job with a copy of the old file does. The nodes stay held.
+    Or several embedded pods of a workload serve without a leader block.
   store-reactivated: |
     *Plan, window, status.* Every node is configured for TimeLock, and the store is active. Somebody restored a backup,
     or rolled back by hand, or only configured the nodes.

@@ -19,7 +19,7 @@ from .cause import cause_of
 from .environment import environment_of, words_of
 from .mounts import Key
 from .notes import Files, known_fields
-from .objections import objections
+from .objections import survey
 from .pods import seconds_of
 from .switching import last_switch
 from .waits import seconds_before_stop, seconds_to_start
@@ -39,7 +39,8 @@ def look(workload: Workload) -> NodeInfo:
     notes, settings, own = workload.notes, workload.settings, workload.own_files
     hold, switch, live = notes.hold, notes.switch, workload.live_pods
     cause = None if workload.serves or (hold and not live) else cause_of(workload)
-    grave = [objection_of(one, True) for one in objections(workload)]
+    objections, autoscalers = survey(workload)
+    grave = [objection_of(one, True) for one in objections]
     environment = {name: one.value for name, one in environment_of(workload).items()}
     texts = b"".join(workload.text_of(one) for one in own)
     embedded = switch.embedded if switch else None
@@ -85,6 +86,7 @@ def look(workload: Workload) -> NodeInfo:
             "stop_seconds": seconds_before_stop(workload.spec),
             "starts_in_turn": workload.starts_in_turn,
             "can_surge": workload.can_surge,
+            "autoscalers": autoscalers,
             "rollout": workload.rollout,
             "ending": [pod.name for pod in live if pod.is_deleted],
             "lost": sorted(name for uid, name in workload.unproved.items() if uid not in {pod.uid for pod in live}),

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from ..refusal import Refusal
 from .kubectl import Object, name_of
@@ -21,16 +22,24 @@ _NEIGHBOURS = {
 """The resources, with their groups, that may have the workload's configuration or scale it."""
 
 
-def objections(workload: Workload) -> list[Refusal]:
-    """Without the rights, the workload's neighbours cannot be read."""
+class Survey(NamedTuple):
+    """The ``objections`` to a stop, and the highest number of replicas that each of the ``autoscalers`` may ask for."""
+
+    objections: list[Refusal]
+    autoscalers: dict[str, int]
+
+
+def survey(workload: Workload) -> Survey:
+    """Return what the workload and its neighbours mean for a stop. Without the rights, these cannot be read."""
     own = [workload.found, *(workload.objects[source] for source in dict.fromkeys(key.source for key in workload.keys))]
     found = [*_of_own(workload, own), *_missing_rights(workload)]
     if any(one.code == "workload-denied" for one in found):
-        return found
+        return Survey(found, {})
     neighbours = workload.kubectl.find(",".join(f"{resource}.{group}" for resource, group in _NEIGHBOURS.items()))
     target = {"kind": workload.found["kind"], "name": workload.found["metadata"]["name"]}
     scalers = [one for one in neighbours if target.items() <= one["spec"].get("scaleTargetRef", {}).items()]
-    return [*found, *unpaused([*own, *scalers], workload.settings.paused), *_sharing(workload, neighbours)]
+    found += [*unpaused([*own, *scalers], workload.settings.paused), *_sharing(workload, neighbours)]
+    return Survey(found, {name_of(scaler): scaler["spec"]["maxReplicas"] for scaler in scalers})
 
 
 def _of_own(workload: Workload, own: Sequence[Object]) -> Iterator[Refusal]:

@@ -19,7 +19,7 @@ from .checks.manual_migration import needed_repair, requested_repair
 from .checks.reach_checks import check_nodes_reach_timelock
 from .checks.second_service import find_second_service
 from .checks.timestamp_source_checks import find_drift, note_rewritten_at_start
-from .checks.workloads import check_workloads
+from .checks.workloads import check_workloads, find_leaderless_pods
 from .confirmation import note_confirmed
 from .course import GO_BACK, MIGRATE, MOVES, NEW, NEW_LIST, REFUSED, REHEARSE, RENAME, REVERSE, ROLLING, START, Course
 from .facts import Findings, Request, Service
@@ -64,7 +64,8 @@ def plan_service(service: Service, inventory_refusals: Iterable[Refusal | str]) 
         stopped = [node for node in service.nodes if node.name in course.stop]
         notes += node_checks.note_stopped_along(stopped) + node_checks.note_unchecked_includes(stopped)
         notes += node_checks.note_inventory_slips(stopped) + node_checks.note_lost_settings(stopped)
-    drifted = find_drift(service) + find_second_service(service) + wall_clock_checks.find_timestamps_going_back(service)
+    drifted = find_drift(service) + find_second_service(service) + find_leaderless_pods(service)
+    drifted += wall_clock_checks.find_timestamps_going_back(service)
     plan = _seen(service)._replace(
         refusals=[refusal.result() for refusal in refusals], drifted=[one.result() for one in drifted], notes=notes
     )

@@ -140,6 +140,11 @@ def _of_config_sync(_workload, configuration, _deployment):
     configuration["metadata"]["annotations"] = {"configmanagement.gke.io/managed": "enabled"}
 
 
+def _with_an_autoscaler(workload, _configuration, _deployment):
+    spec = {"scaleTargetRef": {"apiVersion": "apps/v1", "kind": DEPLOYMENT, "name": workload.name}, "maxReplicas": 3}
+    workload.cluster.apply(workload.object("autoscaling/v2", "HorizontalPodAutoscaler", workload.name, spec=spec))
+
+
 def _of_keda(workload, _configuration, _deployment):
     target = {"apiVersion": "apps/v1", "kind": DEPLOYMENT, "name": workload.name}
     spec = {"scaleTargetRef": target, "maxReplicas": 1}
@@ -173,6 +178,7 @@ MISTAKES = {
     "owned": ("workload-managed", _owned, {}),
     "Argo CD": ("workload-managed", _of_argo_cd, {}),
     "Flux": ("workload-managed", _of_flux, {"atlasdb_kubernetes_paused": ["argocd", "keda"]}),
+    "autoscaler": ("workload-unsupported", _with_an_autoscaler, {}),
     "KEDA": ("workload-managed", _of_keda, {}),
     "External Secrets": ("workload-managed", _of_external_secrets, {}),
     "Config Sync": ("workload-managed", _of_config_sync, {}),

@@ -29,7 +29,7 @@ _FENCE = "Put up a fence (atlasdb_kvs_new_login)"
 def check_workloads(service: Service, course: Course) -> Findings:
     """Refusals for what cannot be done, or not be proved, on Kubernetes."""
     nodes = [node for node in service.read if node.workload] if course.todo in MOVES else []
-    checks = (_procedure, _rollout, _proxy, _lost_pods, _leader_block, _surge, _order)
+    checks = (_procedure, _rollout, _proxy, _lost_pods, _leader_block, _check_autoscalers, _surge, _order)
     found = [finding for node in nodes for check in checks for finding in check(service, node)]
     return [*found, *(_outage_by_list(service, node) for node in nodes if _stops_for_list(course, node))]
 
@@ -105,6 +105,35 @@ def _leader_block(service: Service, node: Node) -> Iterator[Refusal]:
     if goes_back and node.replicas > 1 and node.config.get("leaders_back", 0) is None:
         found = f"{node.name} has {node.replicas} replicas, and its embedded configuration has no leader block."
         yield Refusal("reverse-multi-node", found, _SCALE_IT)
+
+
+def _check_autoscalers(service: Service, node: Node) -> Iterator[Refusal]:
+    """Refuse a run that may start an embedded pod without a leader block, if an autoscaler may add a second one.
+
+    The load of a starting JVM is enough to set it off.
+    """
+    is_embedded = node.own_mode == "embedded"
+    if service.request.direction == REVERSE:
+        may_start = not service.request.puts_back and (is_embedded or node.config.get("leaders_back", 0) is None)
+    else:
+        may_start = is_embedded and not service.invalidated
+    for name, most in node.workload.get("autoscalers", {}).items():
+        if may_start and most > 1:
+            found = f"{name} may raise {node.name} to {most} replicas, and its embedded file has no leader block."
+            yield Refusal(_UNSUPPORTED, found, "Set its maxReplicas to 1 for as long as the service is embedded.")
+
+
+def find_leaderless_pods(service: Service) -> list[Refusal]:
+    """Return an alarm for each workload of which several embedded pods serve without a leader block."""
+    return [
+        Refusal(
+            "second-timestamp-service",
+            f"{node.workload['ready']} pods of {node.name} serve without a leader block: their timestamps go back.",
+            _SCALE_IT,
+        )
+        for node in service.read
+        if service.live and node.mode == "embedded" and node.workload.get("ready", 0) > 1
+    ]
 
 
 def _surge(service: Service, node: Node) -> Iterator[str]:

@@ -107,6 +107,23 @@ def test_several_replicas_roll_back_only_to_a_leader_block(replicas, leaders, co
     assert refusals(node, fleets.invalidated(), direction="reverse") == codes
 
 
+@pytest.mark.parametrize(("most", "codes"), [(1, []), (3, ["workload-unsupported"])])
+def test_no_embedded_pod_without_a_leader_block_is_started_under_an_autoscaler_that_may_add_one(most, codes):
+    scaled = {"replicas": 1, "autoscalers": {"horizontalpodautoscaler/orders": most}}
+    embedded = workload("embedded", **scaled)
+    embedded["look"]["config"]["shared"]["mode"] = "embedded"
+    assert refusals(embedded) == refusals(embedded, rehearsal="whole") == codes
+    migrated = workload("timelock", config={"leaders_back": None}, **scaled)
+    assert refusals(migrated, fleets.invalidated(), direction="reverse") == codes
+    assert refusals(workload(autoscalers=scaled["autoscalers"])) == []
+
+
+@pytest.mark.parametrize(("mode", "ready", "alarms"), [("embedded", 2, 1), ("embedded", 1, 0), ("leader", 2, 0)])
+def test_two_embedded_pods_without_a_leader_block_are_an_alarm(mode, ready, alarms):
+    drifted = planned(workload(mode, replicas=ready, ready=ready))["drifted"]
+    assert [one["code"] for one in drifted] == ["second-timestamp-service"] * alarms
+
+
 def test_of_a_secret_only_the_changed_lines_are_shown():
     diff = "@@ -1,2 +1,2 @@\n licence: abc\n-leader: {}\n+timelock: {}\n"
     assert diff_to_show(diff, {}) == diff
