@@ -156,5 +156,5 @@ def test_a_failing_history_is_shrunk_and_told():
         finding = shrink(replay(padded))
     assert finding.history == history
     assert "The operator types reverse.yml." in finding.story
-    assert f"The file for TimeLock is deployed to {ONE} again." in finding.story
+    assert f"The file for TimeLock is deployed to {THREE} again." in finding.story
     assert "Wrong: a timestamp went back." in finding.story

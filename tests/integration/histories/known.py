@@ -68,7 +68,7 @@ CASES = {
         Edit("planning/checks/second_service.py", "record.began != MIGRATE", "True"),
     ),
     "a rollback leaves the store closed": _case(
-        [MIGRATE, Command("reverse.yml"), Event("deploy_for_timelock", ONE)],
+        [MIGRATE, Command("reverse.yml"), Event("deploy_for_timelock", THREE)],
         Edit("procedures/rollback.py", "not known.reverse_opens_store"),
     ),
     "a rollback that waits for a lost node turns around": _case(
