@@ -7,6 +7,8 @@ security_fixes:
   - migrate, rehearse, abort - nodes were put back beside a second timestamp service. They now stay held
     (``second-timestamp-service``).
   - resume - a rollback could give its only reachable node a file without a leader block, beside nodes that came back.
+  - reverse - gave several nodes their embedded files although those had no leader block, if a service of one node had
+    grown on TimeLock. That is now refused (``reverse-multi-node``).
   - All playbooks - repeating a command could cure the refusal of a TimeLock that was a few timestamps behind.
 minor_changes:
   - timelock role - ``timelock_confirmed_down`` names nodes that are down, and that no run can prove so.
@@ -15,4 +17,5 @@ bugfixes:
   - resume, abort - bring the other nodes up after a node is lost during a rollback or a rename, after a run that has
     only taken the lock, and after a host was replaced or renamed.
   - migrate - takes along a node that hangs with its embedded file, also while another one is absent.
+  - resume - a fence that was added to an unfinished migration was refused for a role ``None``.
   - migrate - tries the third node after two have failed of different causes.

@@ -407,6 +407,7 @@ class Config(TypedDict, total=False):
     own_digest: str | None  # A hash of the files and the planned ones, without what others write. [0.3.0]
     from_template: bool  # Whether the planned file is the fleet's template. [0.4.0]
     local_server: str | None  # The ``localServer`` of the leader block. [0.4.0]
+    leaderless: bool  # Whether its embedded file, the present or the former one, has no leader block. [0.6.0]
 
 
 class Change(TypedDict, total=False):

@@ -472,8 +472,8 @@ The client's own migration, rehearsal, rollback and rename:
     `abort.yml` puts them back. That refuses with this code too, if a node may have been on TimeLock.
   reverse-multi-node: |
     *Plan of `reverse.yml`.* From 0.910.0 on, an AtlasDB client does not start with a leader block that names several
-    nodes. You can roll back with one node left in the group. On Kubernetes, a workload whose embedded configuration has
-    no leader block must have one replica.
+    nodes. And without a leader block, each node or replica would issue timestamps of its own. You can roll back with
+    one node left in the group, or one replica.
   reverse-unfinished: |
     *Plan of `migrate.yml`, status.* A rollback began and did not end. Start no node by hand: TimeLock may have issued
     more since, and `reverse.yml` raises the bound above that first.

@@ -17,7 +17,7 @@ from ..node.files.switching import SWITCHED
 from ..refusal import CODES, Refusal
 from .blocks import runtime_block_text
 from .logins import NewLogin
-from .reading import LEADER, TIMELOCK, ClientConfig, read_config
+from .reading import EMBEDDED, LEADER, TIMELOCK, ClientConfig, read_config
 from .renaming import to_namespace
 from .reversal import Former, to_embedded
 from .server_list import replace_servers
@@ -122,6 +122,13 @@ class NodeConfig:
             **self._where(),
             **self._word_of_operator(),
         )
+
+    def former_mode(self) -> str | None:
+        """Return where the timestamps came from by the former file; None if none is kept, or it cannot be read."""
+        try:
+            return self.read(Transformed(self.former.install, None, [], "", [])).mode if self.former else None
+        except Refusal:
+            return None
 
     def _where(self) -> dict:
         return {"root": self._options["config_root"], "runtime_root": self._options["runtime_config_root"]}
@@ -244,6 +251,7 @@ def describe(probe: NodeInfo, options: dict, rendered: str | None = None) -> Nod
             "from_template": rendered is not None,
             "former": node.former is not None,
             "quorum": config.quorum,
+            "leaderless": (node.former_mode() if config.mode == TIMELOCK else config.mode) == EMBEDDED,
             "local_server": config.local_server,
             "punch_interval": config.punch_interval,
             "runtime_root": config.runtime_root,

@@ -14,8 +14,6 @@ from collections.abc import Collection
 from dataclasses import replace
 
 from .facts import ACCEPTED, Service
-from .sessions.visibility import sessions_seen
-from .sides import unlisted_sides
 
 
 def with_confirmed(service: Service, named: Collection[str], left_out: Collection[str] = ()) -> Service:
@@ -48,11 +46,11 @@ def _is_in_reason(service: Service, name: str) -> bool:
 
 
 def unproved_nodes(service: Service) -> list[str]:
-    """Return the nodes that no run can prove gone: they are absent, or are down and were never seen to run."""
-    seen = sessions_seen(service)
-    unseen = [node.name for node in service.read if not (node.running or (node.was_seen and node.name in seen))]
-    absent = [node.name for node in service.nodes if (node.is_absent or not node.probe) and not node.running]
-    return list(dict.fromkeys([*absent, *unlisted_sides(service), *unseen]))
+    """Return the nodes for which a run may lack a proof: first the absent and unlisted ones, then any that is down."""
+    down = [node for node in service.nodes if not node.running]
+    absent = [node.name for node in down if node.is_absent or not node.probe]
+    unlisted = [name for name in service.sides_on_record if name not in service.names]
+    return list(dict.fromkeys([*absent, *unlisted, *(node.name for node in down if node.config)]))
 
 
 def describe_confirmed(confirmed: Collection[str], nodes: Collection[str]) -> str:

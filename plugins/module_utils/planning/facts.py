@@ -180,8 +180,13 @@ class Service:
         """The number of nodes that must be up before one leads and issues timestamps; all nodes if unknown."""
         quorum = max(node.config.get("quorum", 1) or self.replicas for node in self.nodes)
         # The status weighs a rollback without the leader block that would come back. That needs a majority at least.
-        is_unread = quorum == 1 and not self.embedded and not any("leaders_back" in node.config for node in self.read)
-        return self.replicas // 2 + 1 if is_unread else quorum
+        is_read = self.embedded or self.leaderless or any("leaders_back" in node.config for node in self.read)
+        return self.replicas // 2 + 1 if quorum == 1 and not is_read else quorum
+
+    @cached_property
+    def leaderless(self) -> list[str]:
+        """The names of the nodes whose embedded file has no leader block. Each is a timestamp service of its own."""
+        return [node.name for node in self.read if node.config.get("leaderless")]
 
     @cached_property
     def read(self) -> list[Node]:
@@ -328,26 +333,32 @@ class Service:
         return [node.name for node in self.read if node.namespace == self.renaming_to]
 
     @cached_property
+    def is_forwarded(self) -> bool:
+        """Whether the target namespace of an unfinished rename is known to have been brought above the other one."""
+        if self.renaming_to is None:
+            return False
+        sides = self.record.document.get("sides") or Sides()
+        is_on_record = timelock_side(self.renaming_to) in (sides.get("open"), *sides.get("nodes", {}).values())
+        return bool(self.renamed or self.record.document.get("renames_back") or is_on_record)
+
+    @cached_property
     def may_be_renamed(self) -> bool:
         """Whether any node may have used the target namespace of an unfinished rename, even one that is gone now."""
         if self.renaming_to is None:
             return False
-        noted, document = self.noted_sides, self.record.document
-        if self.renamed or noted.get("renamed") or document.get("renames_back"):
-            return True
-        if noted:
-            return timelock_side(self.renaming_to) in (noted["open"], *noted["nodes"].values())
-        return not set(document["nodes"]) <= {node.name for node in self.read}
+        if self.is_forwarded or self.noted_sides:
+            return self.is_forwarded or bool(self.noted_sides.get("renamed"))
+        return not set(self.record.document["nodes"]) <= {node.name for node in self.read}
 
     @property
     def is_to_be_renamed_back(self) -> bool:
         """Whether the request is to undo an unfinished rename, by a rename to the namespace that it was leaving.
 
-        Only a namespace that was brought above the other one can be left, as it is once a node may start there.
+        Only a namespace that was brought above the other one can be left.
         """
         document = self.record.document
         asked = self.request.direction == RENAME and self.request.rename_to == document.get("renamed_from")
-        return asked and self.may_be_renamed and (self.is_cornered or not document.get("renames_back"))
+        return asked and self.is_forwarded and (self.is_cornered or not document.get("renames_back"))
 
     @cached_property
     def lost_its_invalidation(self) -> bool:

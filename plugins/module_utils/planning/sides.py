@@ -65,6 +65,11 @@ def _side_on_record(service: Service, name: str) -> str:
     record = service.record
     if name not in service.sides_on_record or (record.left_embedded and service.invalidated):
         return UNKNOWN
+    # Once a run has ended, anybody may give a node that it has left behind the file of the others, and start it.
+    is_left_behind = service.sides_on_record[name] in (HELD, EMBEDDED) and not record.unfinished
+    if is_left_behind and name not in [node.name for node in service.read]:
+        namespace = record.document.get("namespace") or service.namespace
+        return timelock_side(namespace) if service.invalidated else EMBEDDED
     if service.noted_sides or name not in record.document.get("nodes", ()):
         return service.sides_on_record[name]
     # All were gone when TS was read, and none has taken a block since. A later run may have further nodes.
@@ -210,7 +215,9 @@ def without_absent(service: Service, course_of: Callable[[Service], Course]) -> 
         if goes_forward and _can_go_on(service, rest, {**absent, **course.left_out}):
             return rest, replace(course, left_out={**absent, **course.left_out})
         held = tuple(node.name for node in rest.nodes if node.mode == HELD)
-        if course.todo in MOVES and held and _can_go_back(rest, sides):
+        # A node that has lost its hold may be started by hand once a run has corrected the record.
+        has_held = held or any(service.sides_on_record.get(name) == HELD for name in rest.names)
+        if course.todo in MOVES and has_held and _can_go_back(rest, sides):
             return rest, replace(course, stop=held, watched=(), turns=(), left_out=absent, only_back=True)
     return service, whole
 
@@ -231,6 +238,10 @@ def _unfit(service: Service, course: Course) -> dict[str, Refusal]:
 
 def _can_go_on(service: Service, rest: Service, left_out: Mapping[str, Refusal]) -> bool:
     goal, known = goal_of(service), accounted_for(service)
+    # A rename must then see the old namespace unused, which takes the end of every session.
+    has_session = any(node.running for node in service.nodes if node.name in rest.absent)
+    if service.request.direction == RENAME and has_session and not is_open(service):
+        return False
     # The run holds each node that it reaches, and proves it gone.
     nodes = {node.name: Standing(serves=node.serves and side_of(node) == goal) for node in rest.nodes}
     for name, why in left_out.items():

@@ -92,9 +92,9 @@ def _to_abort(service: Service, highest_issued: str | None) -> Choice | None:
         can_be_undone = rollback.highest_issued is None and _is_still_on_timelock(service)
         return rollback._replace(puts_back=can_be_undone)
     if record.began == RENAME:
-        if service.may_be_renamed and not record.document.get("renames_back"):
+        if service.is_forwarded and not record.document.get("renames_back"):
             return Choice(RENAME, rename_to=record.document.get("renamed_from"))
-        return Choice(RENAME, rename_to=service.renaming_to, puts_back=not record.document.get("renames_back"))
+        return Choice(RENAME, rename_to=service.renaming_to, puts_back=not service.may_be_renamed)
     if not _list_begun(service):
         return None
     # A node that has its new file has no kept one to be given back.
@@ -180,6 +180,8 @@ def note_on_choice(way_out: str, service: Service, choice: Choice | None) -> lis
         return ["nodes that have another list of servers keep it: server_list.yml brings the inventory's list to all"]
     if way_out == ABORT and choice.direction == service.record.began == REVERSE and not choice.puts_back:
         return ["its rollback cannot be undone, and is finished: migrate.yml takes it to TimeLock afterwards"]
+    if way_out == ABORT and service.may_be_renamed and not service.is_forwarded:
+        return ["nothing shows how far its rename had come, so that is finished: rename_namespace.yml renames it back"]
     if way_out == ABORT and takes_nodes_along(service):
         return ["it was on TimeLock before its unfinished run, so that run is finished: reverse.yml rolls it back"]
     return []

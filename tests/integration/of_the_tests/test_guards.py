@@ -309,6 +309,12 @@ GUARDS = {
     "the_number_for_a_lost_timelock_is_above_all_that_is_known": Guard(
         "planning/procedures/rollback.py", "above and not service.live", f"{PLAN}/procedures/test_rollback.py",
     ),
+    "several_embedded_nodes_have_a_leader_block": Guard(
+        "planning/procedures/rollback.py", "not service.leaderless", f"{PLAN}/procedures/test_rollback.py", "True",
+    ),
+    "a_node_that_a_run_has_left_behind_may_have_joined_the_others": Guard(
+        "planning/sides.py", "service.sides_on_record[name] in (HELD, EMBEDDED)", f"{PLAN}/test_nodes_on_record.py",
+    ),
     "no_number_is_needed_only_if_every_node_is_still_held": Guard(
         "planning/checks/timelock_checks.py", " and held and ", f"{PLAN}/procedures/test_lost_timelock.py", " and ",
     ),
@@ -337,7 +343,7 @@ GUARDS = {
     "a_node_that_serves_shows_its_session_now": Guard(
         "planning/sessions/visibility.py", "service.record.unfinished or node.is_down", NEXT, "True",
     ),
-    "only_a_namespace_that_was_opened_is_left_again": Guard("planning/facts.py", " and self.may_be_renamed", NEXT, ""),
+    "only_a_namespace_that_was_opened_is_left_again": Guard("planning/facts.py", " and self.is_forwarded", NEXT, ""),
     "a_rename_back_is_not_undone_before_it_has_ended": Guard(
         "planning/facts.py", ' and (self.is_cornered or not document.get("renames_back"))', NEXT, "",
     ),

@@ -44,7 +44,8 @@ def old_login(nodes: list[Node], record: FlatRecord) -> str | None:
     embedded = [node.config.get("login") for node in nodes if node.own_mode not in (None, TIMELOCK)]
     if on_record and (record["unfinished"] or not embedded):
         return on_record["old"]
-    return next((login for login in embedded if login), None)
+    switched = [node.config.get("login") for node in nodes] if record.get("unfinished") else []
+    return next((login for login in (*embedded, *switched) if login), None)
 
 
 def shuts_out_the_old_login(service: Service, course: Course) -> list:
@@ -108,7 +109,7 @@ def _changed(service: Service, look: FenceLook, before: Fence | None) -> Refusal
 
 
 def _unknown(service: Service, look: FenceLook) -> Refusal | None:
-    named = {node.name: node.config.get("login") for node in service.nodes if node.mode != TIMELOCK}
+    named = {node.name: node.config.get("login") for node in service.nodes if node.own_mode != TIMELOCK}
     if None in named.values():
         found = "The login in the configuration is encrypted or missing, so the run cannot tell whom to shut out."
         do = f"Write the login there in plain text. If you cannot, {_NO_FENCE}."

@@ -129,12 +129,12 @@ def check_down_nodes_were_seen(service: Service, course: Course) -> Findings:
         return []
     if check_no_other_procedure(service):
         return []
-    # Only the effect on the bound asks for these proofs. A client's own migration has a stricter check.
-    to_invalidate = service.state == ACTIVE and not service.record.client_may_migrate
-    if not (to_invalidate if service.request.direction == MIGRATE else service.invalidated):
+    # Only the effect on the bound asks for these proofs.
+    if not (service.state == ACTIVE if service.request.direction == MIGRATE else service.invalidated):
         return []
-    seen = sessions_seen(service)
-    down = [node for node in service.nodes if node.name in course.stop and node.mode != HELD and node.is_down]
+    # A client's own migration has a stricter check of the nodes that are not held.
+    stopped, seen = () if service.record.client_may_migrate and service.live else course.stop, sessions_seen(service)
+    down = [node for node in service.nodes if node.name in stopped and node.mode != HELD and node.is_down]
     unseen = [node.name for node in down if not (node.was_seen and node.name in seen)]
     if not (service.request.puts_back or course.only_back):
         unseen += [node.name for node in service.nodes if node.mode == HELD and not node.was_seen]

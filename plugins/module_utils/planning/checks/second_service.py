@@ -38,9 +38,9 @@ def has_moved_since_stop(store: StoreLook) -> bool:
 
 def refuse_second_service(bound: int | None, sessions: Sequence[Session], may_run: Sequence[str]) -> Refusal:
     """Return the refusal for a live timestamp service, unless the ``sessions`` are of nodes that ``may_run``."""
-    state = f"may be live, unless it is {', '.join(may_run)}: no other" if may_run else "is live: no"
+    state = f"may be live, unless it is {', '.join(may_run)}: the other" if may_run else "is live: the"
     found = (
-        f"A second timestamp service {state} node serves, but the bound has moved to {bound}, and the store has"
+        f"A second timestamp service {state} nodes were stopped, but the bound has moved to {bound}, and the store has"
         f" sessions of others: {describe_sessions(sessions)}."
     )
     return Refusal("second-timestamp-service", found)

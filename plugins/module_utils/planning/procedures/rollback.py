@@ -89,7 +89,20 @@ def _to_stay_held(service: Service) -> dict[str, Refusal]:
     lacking = _without_former_file(service)
     if not service.live and len(service.nodes) - len(lacking) < service.quorum:
         return {}
-    return {name: Refusal("config-missing", _NO_COPY.format(name), _GIVE_IT_ONE) for name in lacking}
+    do = _TAKE_IT_OUT if service.leaderless else _GIVE_IT_ONE
+    return {name: Refusal("config-missing", _NO_COPY.format(name), do) for name in lacking}
+
+
+def check_one_timestamp_service(service: Service, course: Course) -> list[Refusal]:
+    """Refuse to give several nodes their embedded files if one of those has no leader block."""
+    count = _count_nodes(service) - len(_without_former_file(service))
+    if course.todo != REVERSE or not service.leaderless or count <= max(node.replicas for node in service.nodes):
+        return []
+    found = (
+        f"The embedded file of {', '.join(service.leaderless)} has no leader block, so each of the {count} nodes of"
+        f" {service.name} would issue timestamps of its own."
+    )
+    return [Refusal("reverse-multi-node", found, _KEEP_ONE)]
 
 
 def is_back(service: Service) -> bool:
@@ -281,6 +294,13 @@ _GIVE_IT_ONE = (
     "It stays held. When the others serve, give it a file like theirs, or take it out of the service's group: see 'Back"
     " to embedded timestamps' in the runbook."
 )
+_TAKE_IT_OUT = (
+    "It stays held: the service has no leader block, and so only one embedded node. Take it out of the service's group."
+)
+_KEEP_ONE = (
+    "Keep one node. Stop the others for good, take them out of the service's group, and name them in"
+    " timelock_confirmed_down: see 'Back to embedded timestamps' in the runbook."
+)
 _COPY_ONE = (
     "Stop it, give it an embedded file like the one that another node has kept, and do not start it: see 'Back to"
     " embedded timestamps' in the runbook."
@@ -307,6 +327,7 @@ CHECKS = (
     record_checks.check_not_locked,
     manual_migration.check_manual_migration,
     timestamp_source,
+    check_one_timestamp_service,
     timelock,
     fence.lets_the_old_login_in,
 )

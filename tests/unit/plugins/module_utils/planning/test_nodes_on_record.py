@@ -50,6 +50,14 @@ def test_a_namespace_is_left_without_a_dropped_node_only_if_that_is_confirmed_to
         assert (codes(planned), list(planned["sides"])) == ([], NAMES[:2])
 
 
+@pytest.mark.parametrize("asked", [RENAME, REVERSE])
+@pytest.mark.parametrize("side", [HELD, "embedded"])
+def test_a_node_that_a_finished_run_has_left_behind_may_have_joined_the_others(side, asked):
+    record = {**MIGRATED, "outcome": "migrated", **noted(ORDERS, ORDERS, side, open=ORDERS)}
+    assert codes(plan("timelock", record, **asked)) == ["inventory-changed"]
+    assert codes(plan("timelock", record, told={"confirmed_down": NAMES[2:]}, **asked)) == []
+
+
 @pytest.mark.parametrize("old", [2_000_010, 2_000_900])
 def test_a_rename_is_renamed_back_though_the_only_node_that_had_the_new_namespace_is_gone(old):
     def store(**more):

@@ -119,6 +119,19 @@ def test_several_nodes_need_their_old_configuration_and_one_does_not(count, code
     assert codes(plan(nodes(*["timelock"] * count, former=False), MIGRATED)) == code
 
 
+@pytest.mark.parametrize(
+    ("count", "second_has_former", "code", "left_out"),
+    [(1, True, [], []), (2, True, ["reverse-multi-node"], []), (2, False, [], ["orders-2"])],
+)
+def test_only_one_node_gets_an_embedded_file_if_that_has_no_leader_block(count, second_has_former, code, left_out):
+    made = nodes("timelock", "timelock")
+    made[0]["look"]["config"]["leaderless"] = True
+    made[1]["look"]["config"]["former"] = second_has_former
+    planned = plan(made[:count], MIGRATED)
+    assert (codes(planned), list(planned[1]["nodes_left_out"])) == (code, left_out)
+    assert not any("a file like theirs" in why["do"] for why in planned[1]["nodes_left_out"].values())
+
+
 def test_without_timelocks_numbers_there_is_no_way_back():
     assert codes(plan(nodes("timelock"), MIGRATED, namespaces=())) == ["reverse-timelock-lost"]
 
