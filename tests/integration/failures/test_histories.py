@@ -10,10 +10,11 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table 
 
 from histories.controller import simulating
 from histories.history import Command, Event, History
-from histories.known import CASES, MIGRATE, ONE, RENAME, THREE, TWO
+from histories.known import CASES, MIGRATE, ONE, RENAME, RESUME, THREE, TWO
 from histories.mutants import edited
 from histories.search import Draw, replay, shrink
 from histories.simulation import Simulation
+from histories.world import FENCE, OPENS_STORE, OPTIONS, OWN_MIGRATION
 
 
 @pytest.fixture(autouse=True)
@@ -40,6 +41,12 @@ def test_a_history_goes_wrong_only_without_its_mend(name):
     assert not finding, finding.story
     with edited(without_mend):
         assert replay(history)
+
+
+@pytest.mark.parametrize("option", OPTIONS)
+def test_the_known_histories_end_well_with_each_option(option):
+    findings = [replay(case.history._replace(options=(option,))) for case in CASES.values()]
+    assert [finding.story for finding in findings if finding] == []
 
 
 def test_the_sessions_of_a_node_that_an_earlier_hold_let_go_stop_a_rename():
@@ -134,6 +141,55 @@ def test_a_node_without_a_former_file_does_not_serve_alone_while_the_others_may_
 def test_a_client_that_comes_between_the_check_of_sessions_and_the_reading_of_ts_keeps_the_nodes_held():
     simulation = after(Command("migrate.yml", (Event("start_stray", None, "read", 1),)))
     assert simulation.world.stray.client and not serving(simulation)
+
+
+def killed(command, step):
+    return Command(command, (Event("kill", None, step),))
+
+
+def test_a_node_that_a_run_left_held_and_that_was_given_the_new_file_is_missed_by_a_rename():
+    simulation = after(killed("migrate.yml", "read_back"), Event("drop", THREE), RESUME, Event("deploy_current", THREE))
+    assert THREE in serving(simulation)
+    simulation.replay([Event("die", THREE), Command(RENAME), Event("come_back", THREE)])
+    assert simulation.screen.refused == ("inventory-changed",)
+
+
+def test_a_single_node_that_has_got_a_second_one_on_timelock_is_rolled_back_alone():
+    simulation = Simulation(History((), nodes=1))
+    simulation.replay([MIGRATE, Event("add_embedded"), MIGRATE, Command("reverse.yml")])
+    assert simulation.screen.refused == ("reverse-multi-node",)
+    added = simulation.world.hosts[1].name
+    simulation.replay([Event("retire", added), Command(f"reverse.yml -e timelock_confirmed_down={added}")])
+    assert serving(simulation) == {ONE: None}
+
+
+def test_abort_finishes_a_rename_of_which_a_failover_and_a_lost_node_hide_how_far_it_came():
+    simulation = after(
+        MIGRATE, killed(RENAME, "rename_read"), Event("fail_over"), Event("accept_failover"), Event("die", TWO),
+        Command(f"abort.yml -e timelock_confirmed_down={TWO}"),
+    )  # fmt: skip
+    assert serving(simulation) == {ONE: "sales", THREE: "sales"}
+
+
+@pytest.mark.parametrize(
+    "history",
+    [
+        History((MIGRATE, Command("reverse.yml"), Event("invalidate_by_hand")), options=(OPENS_STORE,)),
+        History((killed("migrate.yml", "report"), Event("add_fence"), Event("crash", THREE))),
+        History(
+            (killed("migrate.yml", "own_migration"), Command("resume.yml", (Event("release", ONE, "fast_forward"),))),
+            options=(FENCE, OWN_MIGRATION),
+        ),
+        History((
+            MIGRATE, killed(RENAME, "fast_forward"), Event("die", THREE), Command("abort.yml"),
+            Event("rebuild", THREE), Event("isolate", ONE),
+        )),
+    ],
+    ids=["a repair of nodes that a run has seen", "a late fence", "a release under a run", "a held node is rebuilt"],
+)  # fmt: skip
+def test_printed_commands_bring_the_nodes_up_after(history):
+    finding = replay(history)
+    assert not finding, finding.story
 
 
 def test_a_seed_always_gives_the_same_history_and_that_can_be_replayed():

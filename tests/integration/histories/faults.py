@@ -15,7 +15,20 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from .controller import MACHINE, Killed
-from .world import BLOCK, CONFIG, INVALIDATED, NEW_LOGIN, OLD_LOGIN, SERVICE, Host, parse
+from .world import (
+    ACCEPTS_FAILOVER,
+    BLOCK,
+    CONFIG,
+    FENCE,
+    INVALIDATED,
+    NEW_LOGIN,
+    OLD_LOGIN,
+    OPEN,
+    OWN_MIGRATION,
+    SERVICE,
+    Host,
+    parse,
+)
 
 BETWEEN, INSIDE, ANY_TIME = (False,), (True,), (False, True)
 
@@ -54,9 +67,13 @@ def is_unfinished(world):
 
 def right_file(world, host, is_embedded=False):
     """Return the file that a chart has for ``host`` if it is kept in step with the runs."""
-    namespace = (world.record.document if world.record else {}).get("namespace", SERVICE)
     is_embedded = is_embedded or world.store != INVALIDATED or not world.source
-    return world.embedded_file(host, namespace) if is_embedded else world.chart[namespace]
+    return world.embedded_file(host, world.namespace) if is_embedded else world.chart[world.namespace]
+
+
+def safe_number(world):
+    """Return a number above every timestamp that TimeLock has issued, and above the store's backup."""
+    return max(world.bound if world.store == INVALIDATED else 0, 0, *world.namespaces.values()) + BLOCK
 
 
 def kept_file(host):
@@ -69,20 +86,31 @@ def start_from_outside(world, host, run, is_idle=False):
     """Start the node as a boot or a person does, unless the operator has to prevent that."""
     configuration = parse(host.content)
     namespace, is_at_rest = configuration and configuration.namespace, not (run or is_unfinished(world))
-    if world.stray.client or (host.is_confirmed_down and not is_at_rest):
+    if world.has_second_service or (host.is_confirmed_down and not is_at_rest):
         return
-    if namespace and (host.has_foreign_file or host.is_confirmed_down):
-        is_current = is_at_rest and any(one.client.configuration.namespace == namespace for one in world.connected)
-        if not (is_current or world.is_rolled_back):
-            return
-    world.start(host, is_idle)
+    if namespace and _is_unknown(host) and not (_serves_on(world, namespace, run) or world.is_rolled_back):
+        return
+    is_further_leader = configuration and not (namespace or configuration.has_leader) and host.number > world.size
+    if not (is_further_leader and _is_unknown(host)):
+        world.start(host, is_idle)
+
+
+def _serves_on(world, namespace, run):
+    """Return whether the service serves on ``namespace`` of TimeLock, and no run is unfinished."""
+    serving = {host.client.configuration.namespace for host in world.connected}
+    return bool(namespace) and namespace in serving and world.has_timelock and not (run or is_unfinished(world))
 
 
 def deploy(world, host, content, run):
     """Give ``host`` a file and restart it, as configuration management does."""
     world.write(host, CONFIG, content)
-    host.client, host.has_foreign_file, host.was_deployed_to = None, True, True
+    host.client, host.has_foreign_file, host.is_in_doubt = None, True, True
     start_from_outside(world, host, run)
+
+
+def _put_in_doubt(world):
+    for host in world.hosts:
+        host.is_in_doubt = True
 
 
 # The controller, and its calls.
@@ -139,6 +167,23 @@ def lose_timelock(world, _host, _run):
 def elect(world, _host, _run):
     world.timelock_leader = (world.timelock_leader + 1) % 3
     world.namespaces = {name: counter + BLOCK for name, counter in world.namespaces.items()}
+
+
+@fault("TimeLock is lost", 2, BETWEEN, lambda world, *_: world.has_timelock and world.store == INVALIDATED)
+def destroy_timelock(world, _host, _run):
+    world.has_timelock = False
+    _put_in_doubt(world)
+
+
+@fault("TimeLock is set up anew, above all that it had issued", 2, BETWEEN, lambda world, *_: not world.has_timelock)
+def restore_timelock(world, _host, _run):
+    world.has_timelock, world.namespaces = True, dict.fromkeys(world.namespaces, safe_number(world) + 1)
+
+
+@fault("the store fails over to a synchronous standby", 2, BETWEEN)
+def fail_over(world, _host, _run):
+    world.timeline += 1
+    _put_in_doubt(world)
 
 
 @fault("ten minutes pass", 3)
@@ -244,15 +289,35 @@ def rebuild(world, host, _run):
     _build(world, host.name, host.number, content)
 
 
+@fault("the host of {} is rebuilt from the old image", 2, BETWEEN, _has_seat)
+def reimage(world, host, _run):
+    destroy(world, host, None)
+    _build(world, host.name, host.number, world.embedded_file(host))
+
+
 @fault("the host of {} is replaced by one with another name, from the old image", 3, BETWEEN, _has_seat)
 def replace(world, host, _run):
     destroy(world, host, None)
     _build(world, _new_name(world), host.number, world.embedded_file(host))
 
 
-@fault("a further node is added", 1, BETWEEN, lambda world, *_: world.source and len(world.hosts) == world.size == 3)
+def _may_grow(world, _host, _run):
+    """Return whether the service is on TimeLock. An embedded one would need a new leader block on every node."""
+    return world.source and world.store == INVALIDATED and len(world.hosts) == world.size
+
+
+def _add(world, content):
+    _build(world, _new_name(world), max(world.size, *(host.number for host in world.hosts)) + 1, content)
+
+
+@fault("a further node is added", 2, BETWEEN, _may_grow)
 def add(world, _host, _run):
-    _build(world, _new_name(world), max(host.number for host in world.hosts) + 1, right_file(world, world.hosts[0]))
+    _add(world, right_file(world, world.hosts[0]))
+
+
+@fault("a further node is added, from the old image", 1, BETWEEN, _may_grow)
+def add_embedded(world, _host, _run):
+    _add(world, world.embedded_file(world.hosts[0]))
 
 
 @fault("{} gets another name in the inventory", 2, BETWEEN, _is_listed)
@@ -261,7 +326,7 @@ def rename(world, host, _run):
 
 
 def _may_leave(world, host, _run):
-    return host.is_listed and len(world.listed) > 2
+    return host.is_listed and len(world.listed) > 1
 
 
 @fault("{} is left out of the inventory", 4, BETWEEN, _may_leave)
@@ -287,6 +352,17 @@ def list_again(_world, host, _run):
     host.is_listed = True
 
 
+@fault("the inventory gets a fence", 1, BETWEEN, lambda world, *_: FENCE not in world.options)
+def add_fence(world, _host, _run):
+    world.options.append(FENCE)
+
+
+@fault("timelock_migration is changed in the inventory", 2, BETWEEN)
+def change_migration(world, _host, _run):
+    others = [option for option in world.options if option != OWN_MIGRATION]
+    world.options = others if OWN_MIGRATION in world.options else [*others, OWN_MIGRATION]
+
+
 # People, and their tools.
 
 _BY_HAND = re.compile(r"By hand, and only if (.*):\n#   mv (\S+) \S+ && rm (\S+)", re.DOTALL)
@@ -303,7 +379,7 @@ def _may_be_released(world, host, _run):
         "is still active": world.store != INVALIDATED,
         "is still invalidated": world.store == INVALIDATED,
         "may migrate itself": not document.get("own_migration"),
-        "calls the service wrong": not (world.stray.client or any(namespaces)),
+        "calls the service wrong": not (world.has_second_service or any(namespaces)),
         "could not be looked at": all(other.is_reachable and other.is_listed for other in world.hosts),
         "is not for TimeLock": not kept.namespace,
         "no run is unfinished": not is_unfinished(world),
@@ -313,11 +389,12 @@ def _may_be_released(world, host, _run):
     return all(is_true for words, is_true in conditions.items() if words in offer[1])
 
 
-@fault("{} is released by hand as its held file allows, and idles", 10, BETWEEN, _may_be_released)
+@fault("{} is released by hand as its held file allows, and idles", 10, when=_may_be_released)
 def release(world, host, run):
     _condition, kept, marker = _BY_HAND.search(host.content.decode()).groups()
     world.write(host, CONFIG, host.files.pop(kept)[0])
     del host.files[marker]
+    host.was_released = True
     start_from_outside(world, host, run, is_idle=True)
 
 
@@ -331,24 +408,56 @@ def deploy_embedded(world, host, run):
 
 
 @fault(
-    "the file for TimeLock is deployed to {} again", 12, BETWEEN,
+    "the file for TimeLock is deployed to {} again", 8, ANY_TIME,
     lambda world, host, run: world.is_rolled_back and world.last_for_timelock and _takes_file(world, host, run),
 )  # fmt: skip
 def deploy_for_timelock(world, host, run):
     deploy(world, host, world.last_for_timelock, run)
 
 
+@fault(
+    "the current file for TimeLock is deployed to {}", 4, BETWEEN,
+    lambda world, host, run: _serves_on(world, world.source, run) and _takes_file(world, host, run),
+)  # fmt: skip
+def deploy_current(world, host, run):
+    deploy(world, host, right_file(world, host), run)
+    # The record answers for a node that it knows, however that has come by the service's own file.
+    host.has_foreign_file = host.name not in world.record.document["sides"]["nodes"]
+
+
+def _is_embedded_and_at_rest(world, _host, _run):
+    are_plain = all(host.is_reachable and not _marker_of(host) for host in world.hosts)
+    return world.store == OPEN and are_plain and not (is_unfinished(world) or world.stray.client or world.late)
+
+
+@fault("somebody stops all nodes, and invalidates the store by hand", 2, BETWEEN, _is_embedded_and_at_rest)
+def invalidate_by_hand(world, _host, _run):
+    for host in world.hosts:
+        host.client = None
+    world.store = INVALIDATED
+    _put_in_doubt(world)
+
+
 def _is_down_for_a_run(world, _host, run):
-    """Return whether all nodes are held and down, and a run will look at the store before any starts."""
-    are_held = not any(host.client or parse(host.content) for host in world.hosts) and not world.late
+    """Return whether a run has left all nodes down, and a run will look at the store before any starts."""
+    are_down = is_unfinished(world) and not (any(host.client for host in world.hosts) or world.late)
     is_in_time = run is None or run.step in ("read", "fast_forward", "try_hold") or run.module == "timestamp_invalidate"
-    return are_held and is_in_time and world.store != INVALIDATED and not world.stray.client
+    return are_down and is_in_time and world.store != INVALIDATED and not world.stray.client
 
 
 @fault("a job starts from a copy of the old file without the leader block, and stays", 12, when=_is_down_for_a_run)
 def start_stray(world, _host, _run):
     world.write(world.stray, CONFIG, world.embedded_file(world.stray))
     world.start(world.stray)
+
+
+@fault(
+    "a job starts from a copy of the current file for TimeLock, and idles", 3, BETWEEN,
+    lambda world, _host, run: _serves_on(world, world.source, run) and not world.stray.client,
+)  # fmt: skip
+def start_stray_on_timelock(world, _host, _run):
+    world.write(world.stray, CONFIG, world.chart[world.source])
+    world.start(world.stray, is_idle=True)
 
 
 @fault("that job ends", 5, when=lambda world, *_: world.stray.client)
@@ -363,6 +472,21 @@ def stop_stray(world, _host, _run):
 def start(world, host, _run):
     host.is_confirmed_down = False
     world.start(host)
+
+
+@fault("the fence is taken out of the inventory", 0, BETWEEN, lambda world, *_: FENCE in world.options)
+def remove_fence(world, _host, _run):
+    world.options.remove(FENCE)
+
+
+@fault("{} is stopped for good, and taken out of the inventory", 0, BETWEEN, _may_leave)
+def retire(world, host, run):
+    destroy(world, host, run)
+
+
+@fault("the operator accepts the failover", 0, BETWEEN, lambda world, *_: ACCEPTS_FAILOVER not in world.options)
+def accept_failover(world, _host, _run):
+    world.options.append(ACCEPTS_FAILOVER)
 
 
 def _marker_of(host):

@@ -49,16 +49,5 @@ class History(NamedTuple):
         yield from (self._replace(options=options) for options in _without_one(self.options))
 
 
-OPTIONS = {
-    "a fence": {
-        "atlasdb_kvs_new_login": {"username": "orders_new", "password": "of-the-simulator"},
-        "atlasdb_kvs_overrides": {"user": "administrator", "password": "of-the-simulator"},
-    },
-    "the client's own migration": {"timelock_migration": "automated"},
-    "starts all together": {"timelock_start_together": True},
-    "no rollback after a failed start": {"timelock_reverse_on_failure": False},
-}
-
-
 def _without_one(entries):
     return [(*entries[:at], *entries[at + 1 :]) for at in range(len(entries))]

@@ -46,7 +46,8 @@ CASES = {
             MIGRATE, _killed(RENAME, "restart_others"), Event("destroy", ONE),
             *[Command(f"abort.yml -e timelock_confirmed_down={ONE}")] * 6,
         ],
-        Edit("planning/facts.py", "self.renaming_to is None", "not self.renamed"),
+        Edit("planning/facts.py", "or is_on_record", ""),
+        Edit("planning/facts.py", 'bool(self.noted_sides.get("renamed"))'),
     ),
     "a run that goes on forgets no node": _case(
         [

@@ -195,7 +195,8 @@ class Machine(Manager):
 
     def describe(self, look, _planned=None):
         remotes = [ENDPOINT] if self.host in self.world.connected else []
-        remotes += [_TIMELOCK] if look.running and look.client.configuration.namespace else []
+        is_on_timelock = look.running and look.client.configuration.namespace and self.world.has_timelock
+        remotes += [_TIMELOCK] if is_on_timelock else []
         return {
             "pids": [{"pid": process.pid, "start": process.start} for process in look.processes],
             "sockets": [{"local": f"127.0.1.{self.host.number}:{look.main}", "remote": remote} for remote in remotes],

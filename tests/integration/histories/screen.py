@@ -79,6 +79,7 @@ def check_words(screen, world, was_touched):
     are_up, on_timelock = serving == nodes, [host for host in serving if _namespace_of(host)]
     is_migrated = world.store == INVALIDATED and on_timelock == serving
     is_embedded = world.store != INVALIDATED and not on_timelock
+    is_behind = world.store == INVALIDATED and world.namespaces.get(world.namespace, 0) <= world.bound
     claims = {
         r"^orders is up\.": are_up,
         r"is down\. (It|The plan)": not any(map(world.serves, nodes)),
@@ -94,9 +95,12 @@ def check_words(screen, world, was_touched):
         r"nothing was touched": not was_touched,
         r"failed in the same way": len({host.log for host in nodes if host.log})
         < sum(bool(host.log) for host in nodes),
-        r"A second timestamp service is live": world.stray.files,
+        r"A second timestamp service is live": world.stray.files or any(host.was_released for host in world.hosts),
+        r"timelock-behind": is_behind,
+        r"reverse-timelock-lost": is_behind or not world.has_timelock,
+        r"kvs-identity": world.timeline > 1,
         # Neither store nor TimeLock ever loses anything here.
-        r"timelock-behind|reverse-timelock-lost|bound-(contradicted|below)|timestamps-went-back|kvs-identity": False,
+        r"bound-(contradicted|below)|timestamps-went-back": False,
     }
     for pattern, is_true in claims.items():
         if not is_true and (found := re.search(pattern, screen.text, re.MULTILINE)):

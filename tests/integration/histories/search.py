@@ -11,15 +11,17 @@ from typing import NamedTuple
 
 from . import faults
 from .faults import FAULTS
-from .history import OPTIONS, Event, History
+from .history import Event, History
 from .simulation import Simulation
-from .world import INVALIDATED, Violation
+from .world import ACCEPTS_FAILOVER, FENCE, INVALIDATED, OPTIONS, Violation
 
 RUNS = (1, 2, 2, 2, 3, 3, 3, 3, 4, 4, 5, 6, 8)
+_CHANCES = {FENCE: 0.3, ACCEPTS_FAILOVER: 0}
 _RENAMES = [f"rename_namespace.yml -e timelock_rename_to={name}" for name in ("sales", "shop", "orders")]
 _OF_EMBEDDED = [*["migrate.yml"] * 8, "rehearse.yml", "rehearse.yml -e timelock_rehearse_rolling=true"]
 _OF_MIGRATED = [*["reverse.yml"] * 4, *_RENAMES[:2] * 2, "server_list.yml"]
 _OF_UNFINISHED = ["resume.yml", "abort.yml"]
+_WITHOUT_TIMELOCK = "-e timelock_lost=true -e timelock_highest_issued=NUMBER"
 _ANYTHING = sorted({*_OF_EMBEDDED, *_OF_MIGRATED, *_OF_UNFINISHED, *_RENAMES, "repair.yml", "status.yml"})
 
 
@@ -67,7 +69,7 @@ class Draw:
         self._migrated = migrated
         self._random = chance = random.Random(seed)
         self._faults = [name for name in FAULTS if FAULTS[name].weight and (chance.random() < 0.6 or name == "kill")]
-        options = tuple(option for option in OPTIONS if chance.random() < 0.12)
+        options = tuple(option for option in OPTIONS if chance.random() < _CHANCES.get(option, 0.15))
         self.simulation = Simulation(History((), 1 if chance.random() < 0.1 else 3, options))
 
     def judge(self):
@@ -99,12 +101,17 @@ class Draw:
         printed = [offer.command for offer in self.simulation.screen.offers if offer.is_a_run]
         if printed and chance.random() < 0.6:
             return chance.choice(printed)
+        if not world.has_timelock and chance.random() < 0.7:
+            return f"{'abort' if faults.is_unfinished(world) else 'reverse'}.yml {_WITHOUT_TIMELOCK}"
         usual = _OF_MIGRATED if world.store == INVALIDATED else _OF_EMBEDDED
         command = chance.choice(
             _ANYTHING if chance.random() < 0.1 else _OF_UNFINISHED if faults.is_unfinished(world) else usual
         )
         down = [*world.destroyed, *(host.name for host in world.hosts if not host.is_on)]
-        return f"{command} -e timelock_confirmed_down={','.join(down)}" if down and chance.random() < 0.4 else command
+        if down and chance.random() < 0.4:
+            return f"{command} -e timelock_confirmed_down={','.join(down)}"
+        vouches = chance.random() < (0.3 if down else 0.03)
+        return f"{command} -e timelock_accept_unproven=checked" if vouches else command
 
     def _event(self, run=None, call=0):
         chance, simulation = self._random, self.simulation

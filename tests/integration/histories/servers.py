@@ -17,7 +17,7 @@ from .world import CLOSED, INVALIDATED, OPEN
 
 ENDPOINT = "127.0.8.1:5432"
 _IDENTITY = {
-    "type": "postgres", "system_identifier": "7", "timeline": 1, "database": "orders", "database_oid": 1,
+    "type": "postgres", "system_identifier": "7", "database": "orders", "database_oid": 1,
     "schema": "public", "table": "_timestamp", "position": 1,
 }  # fmt: skip
 
@@ -36,7 +36,7 @@ class Store(interface.Store):
         pass
 
     def identity(self):
-        return _IDENTITY
+        return {**_IDENTITY, "timeline": self._world.timeline}
 
     def read(self):
         world = self._world
@@ -85,7 +85,9 @@ class Store(interface.Store):
     def invalidate(self, expected_bound, guard):
         if self._world.bound != expected_bound:
             raise bound_changes.another_number(self._world.bound, expected_bound)
-        return self._change(guard, INVALIDATED, expected_bound)
+        change = self._change(guard, INVALIDATED, expected_bound)
+        self._world.is_rolled_back = False
+        return change
 
     def restore(self, at_least, guard, raise_only=False, guarded=False):
         before = self.read()
@@ -132,7 +134,7 @@ class TimeLock:
     quorum, requests = 2, 1
 
     def __init__(self, world, urls):
-        if not world.timelock_answers:
+        if not (world.timelock_answers and world.has_timelock):
             raise Refusal("timelock-unreachable", "No server of TimeLock answers.")
         self._world, self.urls, self.leader = world, urls, urls[world.timelock_leader]
 

@@ -13,9 +13,9 @@ import traceback
 from . import faults
 from .controller import Killed, Run
 from .faults import FAULTS
-from .history import OPTIONS, Command, Event
+from .history import Command, Event
 from .screen import Screen, check_words
-from .world import INVALIDATED, SERVERS, Violation, World
+from .world import ACCEPTS_FAILOVER, INVALIDATED, OPENS_STORE, OPTIONS, SERVERS, Violation, World
 
 PRINTED_COMMANDS = 2
 _FOURTH_SERVER = "https://127.0.9.4:8421"
@@ -30,8 +30,7 @@ class Simulation:
     """A world, with the ``history`` that it has had so far, and the ``story`` of that in sentences."""
 
     def __init__(self, history):
-        self.world, self.history = World(history.nodes), history._replace(entries=())
-        self._variables = {name: value for option in history.options for name, value in OPTIONS[option].items()}
+        self.world, self.history = World(history.nodes, history.options), history._replace(entries=())
         shape = "three nodes" if history.nodes == 3 else "one node"
         self.story = [f"The service has {', and '.join([shape, *history.options])}."]
         self.screen, self._typed, self._is_as_shown = Screen(), None, False
@@ -72,7 +71,10 @@ class Simulation:
             has_new_name = host.name not in named and host.is_listed
             if host.is_on and not (host.is_reachable and (has_new_name or not host.client)):
                 return False
-        return "timelock_lost" not in text
+        unseen = [host for host in (*self.world.hosts, self.world.stray) if not (host.is_listed and host.is_reachable)]
+        if "timelock_accept_unproven" in text and any(host.client for host in unseen):
+            return False
+        return not ("timelock_lost" in text and self.world.has_timelock)
 
     def type(self, text, events_at=lambda _run, _call: ()):
         """Run the command ``text``. ``events_at`` gives the events before a call of the run's current step."""
@@ -119,30 +121,36 @@ class Simulation:
 
         def before_call(run):
             if run.step:
-                world.is_rolled_back = False
+                world.is_rolled_back &= run.step != "own_migration"
                 calls[run.step] += 1
                 for event in events_at(run, calls[run.step] - 1):
                     self.happen(event, run)
 
         if text == "server_list.yml" and world.store == INVALIDATED and not faults.is_unfinished(world):
             world.servers = [*SERVERS, _FOURTH_SERVER]
-        run = Run(world, {**self._variables, **_variables_in(text)}, before_call)
+        if ACCEPTS_FAILOVER in world.options and not faults.is_unfinished(world):
+            world.options.remove(ACCEPTS_FAILOVER)
+        variables = {name: value for option in world.options for name, value in OPTIONS[option].items()}
+        variables.update(_variables_in(text.replace("=NUMBER", f"={faults.safe_number(world)}")))
+        run = Run(world, variables, before_call)
         try:
             run.play(playbook)
             screen = Screen.of(run, playbook)
         except Exception as error:
             raise Violation(f"the run has crashed: {error!r}", traceback.format_exc()) from error
-        world.is_rolled_back |= screen.text.startswith("orders: reversed, TS")
+        if re.search("^orders: reversed, TS|not migrated: the run has rolled it back", screen.text):
+            world.is_rolled_back = OPENS_STORE not in world.options
         return screen
 
     def recover(self):
         """End the faults in two stages, and raise Violation unless printed commands bring up each node that can serve.
 
-        First nothing new happens, but what is lost or broken stays so. Then every host is back and repaired.
+        First nothing new happens, but a host that is lost or broken stays so. Then every host is back and repaired.
         """
         history, world = self.history, self.world
         self.story.append("No further fault happens.")
         try:
+            self.happen(Event("restore_timelock"))
             while world.late:
                 self.happen(Event("arrive"))
             self._bring_up()
@@ -168,7 +176,7 @@ class Simulation:
         typed = []
         for host in self.world.hosts if self._missing() else ():
             # Only its power switch proves a node gone that is out of reach, and that no run has seen as it is now.
-            is_new = host.was_deployed_to or host.former_names or host.is_confirmed_down or not self.world.record
+            is_new = host.is_in_doubt or host.former_names or host.is_confirmed_down or not self.world.record
             if is_new and not (host.is_listed and host.is_reachable):
                 self.happen(Event("die", host.name))
         for _look in range(4 * PRINTED_COMMANDS):
@@ -204,8 +212,15 @@ class Simulation:
         text, told = self.screen.text, len(self.story)
         if "Stop that client now" in text:
             self._stop_unread_clients()
+        if re.search("Keep one node|only one embedded node", text):
+            for host in (host for host in self.world.listed if host.number > self.world.size):
+                self.happen(Event("retire", host.name))
+        if "kvs-identity" in text:
+            self.happen(Event("accept_failover"))
+        if "For this service, unset atlasdb_kvs_new_login" in text:
+            self.happen(Event("remove_fence"))
         for host in (host for host in self.world.listed if host.is_reachable):
-            said = " ".join(line for line in text.splitlines() if re.search(rf"{host.name}\b", line))
+            said = " ".join(line for line in text.splitlines() if re.search(rf"{host.name}\b|All nodes of", line))
             if remedy := self._remedy(host, said):
                 self.happen(Event(remedy, host.name))
         return len(self.story) > told
@@ -215,18 +230,20 @@ class Simulation:
 
         A file is mended by hand only where it came from outside, or a run had to leave the node behind.
         """
+        # To take a node along that was changed from outside, a run may have to hold all others.
+        if "Free space" in said and host.client and any(other.is_in_doubt for other in self.world.hosts):
+            return "repair"
         if "give the node its kept file back" in said:
             return "give_kept_file"
-        if "Write the former login" in said:
+        if "Write the former login" in said and "give it an embedded file" not in said:
             return "give_old_login"
         if "no copy of the configuration file" in said:
             return "give_embedded_file"
         own, right = faults.kept_file(host) or host.content, faults.right_file(self.world, host)
         is_stale = (host.has_foreign_file or host.is_confirmed_down or host.was_unlisted) and own != right
-        is_blamed = re.search("config-(?!not-writable)|rename-not-migrated", said)
-        if not host.has_full_disk and (
-            (is_stale and is_blamed) or re.search("that the others have|the file for TimeLock again", said)
-        ):
+        is_blamed = re.search("config-(?!not-writable)|rename-not-migrated|store-reactivated", said)
+        is_asked_for = re.search("that the others have|(the file for TimeLock|their embedded file) again", said)
+        if not host.has_full_disk and ((is_stale and is_blamed) or is_asked_for):
             return "give_right_file"
         if re.search("Stop (that node|it) now|Stop the service", said) and host.client:
             return "crash"

@@ -20,6 +20,20 @@ OLD_LOGIN, NEW_LOGIN = "orders", "orders_new"
 SERVERS = [f"https://127.0.9.{number}:8421" for number in (1, 2, 3)]
 OPEN, CLOSED, INVALIDATED = "open", "closed", "invalidated"
 BLOCK, PUNCH_SECONDS = 1_000_000, 60
+FENCE, OWN_MIGRATION, OPENS_STORE = "a fence", "the client's own migration", "a rollback that opens the store"
+ACCEPTS_FAILOVER = "leave to go on after a failover"
+OPTIONS = {
+    FENCE: {
+        "atlasdb_kvs_new_login": {"username": NEW_LOGIN, "password": "of-the-simulator"},
+        "atlasdb_kvs_overrides": {"user": "administrator", "password": "of-the-simulator"},
+    },
+    OWN_MIGRATION: {"timelock_migration": "automated"},
+    "starts all together": {"timelock_start_together": True},
+    "no rollback after a failed start": {"timelock_reverse_on_failure": False},
+    OPENS_STORE: {"timelock_reverse_opens_store": True},
+    ACCEPTS_FAILOVER: {"timelock_accept_identity": "the standby was synchronous"},
+}
+"""What the inventory may have besides the usual variables."""
 _FILE = """\
 atlasdb:
   namespace: orders
@@ -95,8 +109,10 @@ class Host:
     client: Client | None = None
     former_names: tuple = ()
     is_listed: bool = True
-    was_deployed_to: bool = False
+    is_in_doubt: bool = False
+    """Whether something has happened to it, or to the record of it, that no run can know of."""
     was_unlisted: bool = False
+    was_released: bool = False
     is_on: bool = True
     has_ssh: bool = True
     has_network: bool = True
@@ -124,13 +140,16 @@ class Host:
 class World:
     """One service with embedded timestamps, and all that it depends on."""
 
-    def __init__(self, nodes):
+    def __init__(self, nodes, options):
         self.now, self.size, self.runs, self.pids = 1_800_000_000.0, nodes, 0, 100
         self.store, self.bound, self.record, self.punches = OPEN, 10_000, None, []
         self.store_answers = self.timelock_answers = self.old_login_works = True
+        self.timeline, self.has_timelock = 1, True
         self.namespaces, self.timelock_leader, self.servers = {}, 0, SERVERS
         self.highest, self.issuer, self.source, self.last_for_timelock = 0, "nobody", None, None
-        self.is_rolled_back, self.late, self.destroyed = False, [], []
+        self.options, self.late, self.destroyed = list(options), [], []
+        self.is_rolled_back = False
+        """Whether a run has said that it has rolled back and closed the store, and none has begun to migrate it."""
         self.chart = {}
         """The latest file that a run has staged, by its namespace of TimeLock."""
         self.works_only_on = ()
@@ -169,6 +188,15 @@ class World:
             and (self.old_login_works or host.client.configuration.login != OLD_LOGIN)
         ]
 
+    @property
+    def namespace(self):
+        """The service's namespace by its record."""
+        return (self.record.document if self.record else {}).get("namespace", SERVICE)
+
+    @property
+    def has_second_service(self):
+        return bool(self.stray.client and not self.stray.client.configuration.namespace)
+
     def write(self, host, path, content):
         self.now += 0.01
         host.files[path] = (content, self.now)
@@ -193,6 +221,8 @@ class World:
             return "Unrecognized field"
         if not host.has_network or (configuration.login == OLD_LOGIN and not self.old_login_works):
             return "Could not connect to the database"
+        if configuration.namespace and not self.has_timelock:
+            return "Could not connect to TimeLock"
         if self.works_only_on and configuration.namespace not in self.works_only_on:
             return "SSLHandshakeException"
         if configuration.namespace:
@@ -217,7 +247,9 @@ class World:
         connected = self.connected
         if host not in connected:
             return False
-        return bool(host.client.configuration.namespace or self._timestamp_service(host.client, connected))
+        if host.client.configuration.namespace:
+            return self.has_timelock
+        return bool(self._timestamp_service(host.client, connected))
 
     def pass_time(self, seconds):
         self.now += seconds
@@ -229,7 +261,7 @@ class World:
         for host in connected:
             client = host.client
             punches, namespace = self.now - client.punched >= PUNCH_SECONDS, client.configuration.namespace
-            if client.is_idle and not punches:
+            if (client.is_idle and not punches) or (namespace and not self.has_timelock):
                 continue
             if namespace:
                 taken = self.namespaces[namespace] = self.namespaces[namespace] + 1

@@ -17,9 +17,9 @@ import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.names import is_hold
 
 from histories.controller import simulating
-from histories.history import OPTIONS, Command, Event, History
+from histories.history import Command, Event, History
 from histories.simulation import Simulation
-from histories.world import CLOSED, INVALIDATED, OPEN, SERVICE, World, parse
+from histories.world import CLOSED, INVALIDATED, OPEN, OPTIONS, SERVICE, World, parse
 from lab import by_hand, ports
 from lab.node import configuration
 from lab.service import Node
