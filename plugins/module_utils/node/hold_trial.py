@@ -40,6 +40,8 @@ def try_hold(node: Node) -> None:
     node.manager.install_barrier(node.install.marker)
     if probe.running or probe.state.active:
         offline.stop_service(node, seen)
+    if hold.read_marker(node.install) is None:
+        hold.require_intact(node.install, None)  # Somebody has released the node meanwhile.
     if not hold.is_intact(node.install, marker):
         disk.write(path, text, hold.original_ownership(node.install, marker))
         raise Refusal(

@@ -134,7 +134,7 @@ def _intent(known: Known) -> Document:
         "nodes": plan.nodes,
         "identity": plan.identity,
         **_bound_before(plan),
-        "sessions_seen": plan.sessions_seen,
+        "sessions_seen": [*plan.sessions_seen, *_unlisted_with_sessions(plan)],
         "sessions_recalled": plan.sessions_recalled,
         "pooler": plan.view.get("pooler"),
         "fence": plan.fence,
@@ -148,6 +148,12 @@ def _intent(known: Known) -> Document:
         "highest_proved": plan.highest_proved,
         **(Document() if plan.rehearsal else claimed),
     }
+
+
+def _unlisted_with_sessions(plan: ServicePlan) -> list[str]:
+    """Return the nodes on record that have left the inventory, and whose sessions an earlier run has seen."""
+    seen = (plan.record or {}).get("sessions_seen", ())
+    return [name for name in seen if name in plan.sides and name not in plan.nodes]
 
 
 def _bound_before(plan: ServicePlan) -> Document:

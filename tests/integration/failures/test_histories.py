@@ -184,8 +184,17 @@ def test_abort_finishes_a_rename_of_which_a_failover_and_a_lost_node_hide_how_fa
             MIGRATE, killed(RENAME, "fast_forward"), Event("die", THREE), Command("abort.yml"),
             Event("rebuild", THREE), Event("isolate", ONE),
         )),
+        History((
+            MIGRATE, killed(RENAME, "restart_first"), Event("die_and_drop", TWO), Event("drop", THREE),
+            killed("resume.yml", "quiet_stop"), Event("isolate", THREE), Event("list_again", THREE),
+            killed("resume.yml", "fast_forward"),
+        )),
+        History((Command("rehearse.yml", (Event("release", ONE, "try_hold", 1),)),)),
     ],
-    ids=["a repair of nodes that a run has seen", "a late fence", "a release under a run", "a held node is rebuilt"],
+    ids=[
+        "a repair of nodes that a run has seen", "a late fence", "a release under a run", "a held node is rebuilt",
+        "nodes leave the inventory and return", "a release while the hold is tried",
+    ],
 )  # fmt: skip
 def test_printed_commands_bring_the_nodes_up_after(history):
     finding = replay(history)

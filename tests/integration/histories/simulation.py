@@ -240,10 +240,11 @@ class Simulation:
         if "no copy of the configuration file" in said:
             return "give_embedded_file"
         own, right = faults.kept_file(host) or host.content, faults.right_file(self.world, host)
-        is_stale = (host.has_foreign_file or host.is_confirmed_down or host.was_unlisted) and own != right
+        is_outvoted = "differ in namespace" in said and any(other.is_in_doubt for other in self.world.hosts)
+        is_stale = host.has_foreign_file or host.is_confirmed_down or host.was_unlisted or is_outvoted
         is_blamed = re.search("config-(?!not-writable)|rename-not-migrated|store-reactivated", said)
         is_asked_for = re.search("that the others have|(the file for TimeLock|their embedded file) again", said)
-        if not host.has_full_disk and ((is_stale and is_blamed) or is_asked_for):
+        if not host.has_full_disk and ((is_stale and own != right and is_blamed) or is_asked_for):
             return "give_right_file"
         if re.search("Stop (that node|it) now|Stop the service", said) and host.client:
             return "crash"
