@@ -334,13 +334,13 @@ def drop(_world, host, _run):
     host.is_listed, host.was_unlisted = False, True
 
 
-@fault("the host of {} dies, and is left out of the inventory", 5, BETWEEN, _may_leave)
+@fault("the host of {} dies, and is left out of the inventory", 9, BETWEEN, _may_leave)
 def die_and_drop(world, host, run):
     die(world, host, run)
     drop(world, host, run)
 
 
-@fault("the host of {} is destroyed, and left out of the inventory", 4, BETWEEN, _may_leave)
+@fault("the host of {} is destroyed, and left out of the inventory", 6, BETWEEN, _may_leave)
 def destroy(world, host, run):
     die(world, host, run)
     world.hosts.remove(host)

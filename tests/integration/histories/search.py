@@ -78,9 +78,10 @@ class Draw:
 
     def _act(self):
         chance, simulation, runs = self._random, self.simulation, self._random.choice(RUNS)
-        if runs < max(RUNS) and chance.random() < 0.5:
+        is_migrated = runs < max(RUNS) and chance.random() < 0.5
+        if is_migrated:
             self._migrate()
-        self._between(chance.choice((0, 0, 0, 1)))
+        self._between(chance.choice((0, 0, 1, 2) if is_migrated else (0, 0, 0, 1)))
         for _run in range(runs):
             command = self._command()
             simulation.type(command, self._inside())
