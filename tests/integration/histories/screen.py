@@ -93,8 +93,7 @@ def check_words(screen, world, was_touched):
         r"not renamed: the run has rolled it back": is_migrated,
         r"[Tt]he store is invalidated[.,]": world.store == INVALIDATED,
         r"nothing was touched": not was_touched,
-        r"failed in the same way": len({host.log for host in nodes if host.log})
-        < sum(bool(host.log) for host in nodes),
+        r"failed in the same way": len({cause for _host, cause in world.failed_starts}) < len(world.failed_starts),
         r"A second timestamp service is live": world.stray.files or any(host.was_released for host in world.hosts),
         r"timelock-behind": is_behind,
         r"reverse-timelock-lost": is_behind or not world.has_timelock,

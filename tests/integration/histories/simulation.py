@@ -86,6 +86,7 @@ class Simulation:
         world, before = self.world, self._snapshot()
         serving = [(host, host.client) for host in world.listed if world.serves(host) and not faults.kept_file(host)]
         world.pass_time(20)
+        world.failed_starts.clear()
         for host in self._confirmed_in(text):
             host.is_confirmed_down = True
         self.screen, self._typed = Screen(), text

@@ -148,6 +148,8 @@ class World:
         self.namespaces, self.timelock_leader, self.servers = {}, 0, SERVERS
         self.highest, self.issuer, self.source, self.last_for_timelock = 0, "nobody", None, None
         self.options, self.late, self.destroyed = list(options), [], []
+        self.failed_starts = set()
+        """The number of the host and the cause, for each start that has failed since the last run began."""
         self.is_rolled_back = False
         """Whether a run has said that it has rolled back and closed the store, and none has begun to migrate it."""
         self.chart = {}
@@ -208,6 +210,7 @@ class World:
         configuration = parse(host.content)
         host.log = host.defect or self._why_start_fails(host, configuration)
         if host.log:
+            self.failed_starts.add((host.number, host.log))
             return
         self.now, self.pids = self.now + 0.1, self.pids + 1
         if namespace := configuration.namespace:
