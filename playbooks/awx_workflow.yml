@@ -9,5 +9,6 @@
   vars: {ansible_become: false}
   tasks:
     - name: Make the workflow
-      ansible.builtin.import_role:
+      # An imported role would validate its variables whatever the tags of the call.
+      ansible.builtin.include_role:
         name: atlasdb.timelock.timelock_workflow

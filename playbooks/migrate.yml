@@ -18,7 +18,6 @@
   any_errors_fatal: false
   timeout: 0
   debugger: never
-  tags: always
   vars: &vars
     ansible_pipelining: "{{ timelock_pipelining | default(true) }}"
     timelock_direction: migrate
@@ -45,7 +44,6 @@
   any_errors_fatal: false
   timeout: 0
   debugger: never
-  tags: always
   vars: *vars
   tasks:
     - name: Give the verdict

@@ -13,7 +13,6 @@
   any_errors_fatal: false
   timeout: 0
   debugger: never
-  tags: always
   tasks:
     - name: Note that only a lock is to be released
       ansible.builtin.set_fact:
@@ -46,7 +45,6 @@
   any_errors_fatal: false
   timeout: 0
   debugger: never
-  tags: always
   vars: &vars
     ansible_pipelining: "{{ timelock_pipelining | default(true) }}"
     timelock_direction: migrate
@@ -68,7 +66,6 @@
   any_errors_fatal: false
   timeout: 0
   debugger: never
-  tags: always
   vars: *vars
   tasks:
     - name: Give the verdict

@@ -12,7 +12,6 @@
   any_errors_fatal: false
   timeout: 0
   debugger: never
-  tags: always
   vars: &vars
     ansible_pipelining: "{{ timelock_pipelining | default(true) }}"
     timelock_direction: resume
@@ -37,7 +36,6 @@
   any_errors_fatal: false
   timeout: 0
   debugger: never
-  tags: always
   vars: *vars
   tasks:
     - name: Take the service's way
@@ -62,7 +60,6 @@
   any_errors_fatal: false
   timeout: 0
   debugger: never
-  tags: always
   vars: *vars
   tasks:
     - name: Give the verdict

@@ -19,7 +19,6 @@
   any_errors_fatal: false
   timeout: 0
   debugger: never
-  tags: always
   vars: &vars
     ansible_pipelining: "{{ timelock_pipelining | default(true) }}"
     timelock_direction: reverse
@@ -40,7 +39,6 @@
   any_errors_fatal: false
   timeout: 0
   debugger: never
-  tags: always
   vars: *vars
   tasks:
     - name: Give the verdict

@@ -11,7 +11,6 @@
   any_errors_fatal: false
   timeout: 0
   debugger: never
-  tags: always
   vars: &vars
     ansible_pipelining: "{{ timelock_pipelining | default(true) }}"
     timelock_direction: migrate
@@ -31,7 +30,6 @@
   any_errors_fatal: false
   timeout: 0
   debugger: never
-  tags: always
   vars: *vars
   tasks:
     - name: Evaluate

@@ -12,7 +12,6 @@
   any_errors_fatal: true
   timeout: 0
   debugger: never
-  tags: always
   vars: &vars
     ansible_pipelining: "{{ timelock_pipelining | default(true) }}"
   tasks:
@@ -29,7 +28,6 @@
   any_errors_fatal: true
   timeout: 0
   debugger: never
-  tags: always
   vars: *vars
   tasks:
     - name: Evaluate
@@ -44,7 +42,6 @@
   any_errors_fatal: true
   timeout: 0
   debugger: never
-  tags: always
   vars:
     <<: *vars
     timelock_title: *install
@@ -89,7 +86,6 @@
   any_errors_fatal: true
   timeout: 0
   debugger: never
-  tags: always
   vars:
     <<: *vars
     timelock_title: *start
@@ -112,7 +108,6 @@
   any_errors_fatal: true
   timeout: 0
   debugger: never
-  tags: always
   vars:
     <<: *vars
     timelock_title: *take_over
@@ -134,7 +129,6 @@
   any_errors_fatal: true
   timeout: 0
   debugger: never
-  tags: always
   vars:
     <<: *vars
     timelock_title: *prove

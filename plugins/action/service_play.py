@@ -29,7 +29,7 @@ from ..plugin_utils.inventory.task_variables import parameters_of
 preload("action.handover_step")
 listen()
 
-_AS_AROUND = ("gather_facts", "strategy", "timeout", "debugger", "tags")
+_AS_AROUND = ("gather_facts", "strategy", "timeout", "debugger")
 """The keywords that a service's play inherits from the outer play, besides the variables."""
 
 _FAILED = mmap.mmap(-1, 1 << 16)
@@ -80,6 +80,7 @@ class ActionModule(ActionBase):  # type: ignore[misc]
         told = {
             **{key: getattr(around, key) for key in _AS_AROUND},
             "any_errors_fatal": False,
+            "tags": self._task.tags,
             "name": plan.service,
             "hosts": plan.nodes,
             "vars": {**around.get_vars(), **marks},

@@ -17,13 +17,12 @@ DOCUMENTATION:
       type: dict
       required: true
     tags:
-      description: Ansible's C(ansible_run_tags).
+      description: Has no effect.
       type: list
       elements: str
-      required: true
   extends_documentation_fragment: atlasdb.timelock.roles_only
 EXAMPLES: |
-  reason: "{{ 'plan.json' | atlasdb.timelock.call_refusal(hostvars['localhost'], ansible_run_tags) }}"
+  reason: "{{ 'plan.json' | atlasdb.timelock.call_refusal(hostvars['localhost']) }}"
 RETURN:
   _value:
     description: The refusal as a message, or an empty text.

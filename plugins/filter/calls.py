@@ -37,10 +37,13 @@ def refusal_for(mistake: str) -> str:
     return str(_MISTAKES[mistake])
 
 
-def call_refusal(plan_file: str | None, localhost: Mapping[str, object], tags: Sequence[str]) -> str:
-    """Why no plan is made; empty if it can be. ``plan_file`` is None for a playbook that changes nothing."""
+def call_refusal(plan_file: str | None, localhost: Mapping[str, object], tags: Sequence[str] = ()) -> str:
+    """Why no plan is made; empty if it can be. ``plan_file`` is None for a playbook that changes nothing.
+
+    Earlier releases took ``tags``, which are not read.
+    """
     try:
-        _require_sound_call(plan_file is not None, localhost, tags)
+        _require_sound_call(plan_file is not None, localhost)
         if plan_file:
             _require_plan_file(plan_file)
     except Refusal as refusal:
@@ -48,7 +51,7 @@ def call_refusal(plan_file: str | None, localhost: Mapping[str, object], tags: S
     return ""
 
 
-def _require_sound_call(changes: bool, localhost: Mapping[str, object], tags: Sequence[str]) -> None:
+def _require_sound_call(changes: bool, localhost: Mapping[str, object]) -> None:
     # An earlier playbook's results stay on its hosts until Ansible exits.
     if changes and localhost.get("timelock_has_applied"):
         found = "Another playbook that changes services ran before this one, by the same call of ansible-playbook."
@@ -57,9 +60,6 @@ def _require_sound_call(changes: bool, localhost: Mapping[str, object], tags: Se
         found = f"Ansible takes {localhost['inventory_hostname']}, a host of the inventory, for localhost."
         do = "Name localhost there as well, with ansible_connection: local, or give that host another name."
         raise Refusal("inventory-name-unusable", found, do)
-    if changes and list(tags) == ["plan"]:
-        found = "--tags plan would run all of this playbook, since no tag selects a part of it. Nothing was done."
-        raise Refusal("inventory-vars-invalid", found, "To see the plan, use --check in its place.")
 
 
 def _require_plan_file(path: str) -> None:

@@ -45,7 +45,6 @@ The inventory and the controller:
     - `atlasdb_config_path` is not set for a node. Mostly it stands in a file that Ansible does not read for that host.
     - Reports would be written into an inventory that is a folder, or a plan file or status file is the inventory
       itself.
-    - A playbook that changes services was called with `--tags plan`. Tags select nothing: every task always runs.
     - A [hook](inventory.md#hooks) cannot be loaded, or has a task that will fail.
   inventory-changed: |
     The service's record has a node that its group lacks, and that may take timestamps from another source than the one

@@ -200,8 +200,9 @@ def _expressions(text: str) -> list[str]:
 
 
 def _may_be_left_out(task: Task, variables: Mapping[str, Any]) -> bool:
-    """Whether a tag of the task is one that the run skips."""
-    return any(tag in ("never", *variables.get("ansible_skip_tags", ())) for tag in task.tags)
+    """Whether the tags of this call leave the task out. Those of the next call may not."""
+    play = task.get_play()
+    return not task.evaluate_tags(play.only_tags, play.skip_tags, variables)
 
 
 def _name(task: Task) -> str:

@@ -14,8 +14,7 @@
         apply: {any_errors_fatal: true}
       vars:
         timelock_hindrance: >-
-          {{ timelock_applied_plan | default(none)
-             | atlasdb.timelock.call_refusal(hostvars['localhost'], ansible_run_tags) }}
+          {{ timelock_applied_plan | default(none) | atlasdb.timelock.call_refusal(hostvars['localhost']) }}
         timelock_plan_looks: "{{ [timelock_host_looks] | atlasdb.timelock.host_looks(hostvars) }}"
         timelock_plan_known_clients: []
         timelock_plan_hosts: "{{ groups['atlasdb_services'] | default([]) }}"

@@ -37,7 +37,7 @@ def test_the_role_under_roles_fails_and_says_what_to_write(services, tmp_path):
     [
         (("-e", "atlasdb_service_ports=1"), True),
         (("-e", "timelock_waves=none"), True),
-        (("--tags", "plan"), True),
+        (("-e", "timelock_plan_file=/nowhere/plan.json"), True),
         (("--check",), False),
     ],
 )

@@ -57,7 +57,7 @@ _INVENTORY = {
     "atlasdb_service_name": SERVICE, "atlasdb_config_path": CONFIG, "atlasdb_version": "0.905.0",
     "atlasdb_service_ports": [PORT], "timelock_client_ssl": {"trustStorePath": "/srv/orders/trust.jks"},
     "timelock_report_dir": "/reports", "timelock_store_timeout": 4, "timelock_session_wait": 2,
-    "ansible_forks": 5, "ansible_run_tags": ["all"],
+    "ansible_forks": 5,
 }  # fmt: skip
 _PURE = {
     function.__name__: functools.lru_cache(4096)(function)

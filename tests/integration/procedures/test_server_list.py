@@ -112,9 +112,8 @@ def test_no_node_is_stopped_while_another_is_down_and_the_run_fails_until_all_se
     serving = second.process()
     plan_file = tmp_path / "plan.json"
     plan_file.write_text("{}")
-    for options in (("--tags", "plan"), ("-e", f"timelock_plan_file={plan_file}")):
-        run = migrated.play("server_list.yml", *options)
-        assert not run.ok and run.begun() == [] and plan_file.read_text() == "{}", run.tail
+    run = migrated.play("server_list.yml", "-e", f"timelock_plan_file={plan_file}")
+    assert not run.ok and run.begun() == [] and plan_file.read_text() == "{}", run.tail
 
     failed_starts.fail(first, urls[-1], lacking=True)
     run = migrated.play("server_list.yml")
