@@ -34,6 +34,7 @@
   when: hostvars['localhost'].timelock_dead_run is not defined
   vars:
     timelock_repair: true
+    timelock_has_first_play: "{{ timelock_release_lock | default('') is falsy }}"
     timelock_applied_plan: ""
 
 - name: Hand over

@@ -26,6 +26,7 @@
   ansible.builtin.import_playbook: plan.yml
   vars:
     timelock_direction: resume
+    timelock_has_first_play: "{{ hostvars['localhost'].timelock_chosen_ways is defined }}"
     timelock_applied_plan: "{{ timelock_plan_file | default('') }}"
 
 - name: Take the way of each service

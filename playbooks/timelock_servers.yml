@@ -14,11 +14,16 @@
   debugger: never
   vars: &vars
     ansible_pipelining: "{{ timelock_pipelining | default(true) }}"
+    timelock_server_applies: >-
+      {{ hostvars['localhost'].timelock_server_run | default(undef('no plan' | atlasdb.timelock.refusal_for)) is truthy
+         and not ansible_check_mode }}
   tasks:
     - name: Look
       ansible.builtin.include_role:
         name: atlasdb.timelock.timelock_server
         tasks_from: look.yml
+      # This result stays only where a condition on the playbook's import skips the server.
+      register: timelock_server_look
 
 # The play includes localhost, so that an inventory without servers is refused and not skipped.
 - name: (2/6) Evaluate them together
@@ -34,6 +39,8 @@
       ansible.builtin.include_role:
         name: atlasdb.timelock.timelock_server
         tasks_from: weigh.yml
+      # This spares localhost, for which a condition on the playbook's import need not be defined.
+      run_once: "{{ ansible_play_batch[-2:] == [inventory_hostname, 'localhost'] }}"
 
 - name: &install (3/6) Install beside what runs
   hosts: timelock_servers
@@ -48,7 +55,7 @@
     timelock_step: install
   tasks:
     - name: Install
-      when: not ansible_check_mode
+      when: timelock_server_applies
       block:
         - name: Let no other run work on the cluster
           ansible.builtin.include_role:
@@ -92,7 +99,7 @@
     timelock_step: start
   tasks:
     - name: Start
-      when: not ansible_check_mode
+      when: timelock_server_applies
       block:
         - name: Start
           ansible.builtin.include_role:
@@ -114,7 +121,7 @@
     timelock_step: take_over
   tasks:
     - name: Restart
-      when: not ansible_check_mode
+      when: timelock_server_applies
       block:
         - name: Restart
           ansible.builtin.include_role:
@@ -135,7 +142,7 @@
     timelock_step: prove
   tasks:
     - name: Prove
-      when: not ansible_check_mode
+      when: timelock_server_applies
       block:
         - name: Prove
           ansible.builtin.include_role:

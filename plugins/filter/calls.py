@@ -8,9 +8,11 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Mapping, Sequence
+from typing import Any
 
 from ..module_utils.planning.plan_file import require_readable
 from ..module_utils.refusal import Refusal
+from ..plugin_utils.selection import refuse_failed_hosts, require_whole_playbook
 
 _MISTAKES = {
     "no entry point": Refusal(
@@ -51,6 +53,20 @@ def call_refusal(plan_file: str | None, localhost: Mapping[str, object], tags: S
     return ""
 
 
+def selection_refusal(hosts: Sequence[str], hostvars: Mapping[str, Any], result: str, has_first_play: bool = True) -> str:
+    """Why the playbook would run in part; empty if it runs whole. Its plan first registers ``result`` on ``hosts``."""
+    try:
+        require_whole_playbook({host: hostvars[host].get(result) for host in hosts}, has_first_play)
+    except Refusal as refusal:
+        return str(refusal)
+    return ""
+
+
+def failed_before(hosts: Sequence[str]) -> dict[str, object]:
+    """The refusal for ``hosts`` that have failed in an earlier play, as the result of a task."""
+    return refuse_failed_hosts(hosts).result()
+
+
 def _require_sound_call(changes: bool, localhost: Mapping[str, object]) -> None:
     # An earlier playbook's results stay on its hosts until Ansible exits.
     if changes and localhost.get("timelock_has_applied"):
@@ -75,4 +91,4 @@ class FilterModule:
     """The filters that refuse a call."""
 
     def filters(self) -> dict[str, Callable[..., object]]:
-        return {"call_refusal": call_refusal, "refusal_for": refusal_for}
+        return {one.__name__: one for one in (call_refusal, failed_before, refusal_for, selection_refusal)}

@@ -216,6 +216,8 @@ class PlayInWorker(TaskQueueManager):  # type: ignore[misc]
         self.play = Play.load(told, variable_manager=manager, loader=loader)
         self.play._uuid = around._uuid
         self.send_callback = on_event
+        # The run has passed the task of --start-at-task. This play would skip all of its own in search of it.
+        self._start_at_done = True
 
     def load_callbacks(self) -> None:
         pass

@@ -30,7 +30,7 @@ The inventory and the controller:
   inventory-vars-disagree: |
     Nodes of one service differ in a variable that belongs to the service. Or [two groups give a host different service
     names](inventory.md#where-variables-may-stand). Or the run's nodes name different TimeLock servers: a run is for one
-    TimeLock, so name its services with `--limit`.
+    TimeLock, so name its services with `--limit`. Or a `when` on the playbook's import holds for only some hosts.
   inventory-vars-internal: |
     A role keeps its own results under that name, and your variable would overrule them. For example,
     `timelock_release_lock` is an option, and `timelock_released` is not.
@@ -373,6 +373,7 @@ The nodes and their proofs:
   node-unreachable: |
     Ansible could not look at a node or a server of TimeLock, or `kubectl` at a workload. `No start of json char found`
     means a broken Python. Do without a node only if it is [gone for good](runbook.md#a-node-is-gone-for-good).
+    Ansible also leaves out a host that has failed in an earlier play of your playbook.
   node-unhealthy-before: |
     A node is down, still starting, or not healthy, and its migration has not begun. A node that does not run cannot be
     proved gone later. If it has its old configuration, and the store is invalidated, it cannot become healthy: stop it,
@@ -499,7 +500,7 @@ The run and its lock:
     *Plan, prepare.* Something other than the bound has changed since the plan was made. Or the plan file holds no plan,
     or is [too large](inventory.md#sizes-of-files). Or a job of [a
     workflow](execution-environment.md#a-workflow-for-a-large-fleet) does not fit its plan. Or one `ansible-playbook`
-    names two playbooks that change services: call each by itself.
+    names two playbooks that change services: call each by itself. Or `--start-at-task` skips the beginning of one.
   operator-locked: |
     *Plan, prepare.* Another run holds the service, or TimeLock's servers. The message says who, where and since when.
     Or a command of another run still works on the node. With `timelock_release_lock`: the lock is not the named run's,

@@ -5,6 +5,14 @@
 - name: Look at the hosts of stores that do not tell who is connected
   ansible.builtin.import_tasks: plan/probe_all_store_hosts.yml
 
+- name: Note the nodes that have failed in an earlier play  # noqa: var-naming[no-role-prefix] (the role atlasdb's)
+  ansible.builtin.set_fact:
+    atlasdb_look: "{{ [item] | atlasdb.timelock.failed_before }}"
+  loop: "{{ ansible_play_hosts_all | difference(ansible_play_hosts) }}"
+  delegate_to: "{{ item }}"
+  delegate_facts: true
+  run_once: true
+
 - name: Plan, or end the run
   block:
     - name: Check how the playbook was called, and plan
@@ -14,7 +22,9 @@
         apply: {any_errors_fatal: true}
       vars:
         timelock_hindrance: >-
-          {{ timelock_applied_plan | default(none) | atlasdb.timelock.call_refusal(hostvars['localhost']) }}
+          {{ timelock_applied_plan | default(none) | atlasdb.timelock.call_refusal(hostvars['localhost'])
+             or ansible_play_hosts | intersect(timelock_plan_hosts) | sort | atlasdb.timelock.selection_refusal(
+                  hostvars, 'atlasdb_look', timelock_has_first_play | default(true)) }}
         timelock_plan_looks: "{{ [timelock_host_looks] | atlasdb.timelock.host_looks(hostvars) }}"
         timelock_plan_known_clients: []
         timelock_plan_hosts: "{{ groups['atlasdb_services'] | default([]) }}"
@@ -22,7 +32,7 @@
         timelock_plan_kept: >-
           {{ lookup('ansible.builtin.file', timelock_applied_plan | expanduser | realpath)
              if timelock_applied_plan | default('') else none }}
-      run_once: true
+      run_once: "{{ timelock_acts_for_all }}"
 
   always:
     - name: Clean up if there is no plan
@@ -45,7 +55,7 @@
   delegate_to: localhost
   delegate_facts: true
   run_once: true
-  when: timelock_now is succeeded
+  when: timelock_now is defined and timelock_now is succeeded
   vars:
     timelock_batches: >-
       {{ timelock_now.services

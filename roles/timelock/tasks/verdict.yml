@@ -15,6 +15,7 @@
     timelock_repair: false
     timelock_has_turned: false
     timelock_starts_nodes: false
+  run_once: "{{ timelock_is_last_node }}"
   when: timelock_to_read.nodes | length > 0 and not ansible_check_mode
 
 # The verdict is computed once: every host needs it below, and it reads the journal of the whole fleet.

@@ -9,6 +9,16 @@ timelock_run_id: "{{ timelock_first_plan.run_id }}"
 timelock_way_out: "{{ timelock_direction if timelock_direction in ['resume', 'abort'] else '' }}"
 timelock_playbook: "{{ timelock_way_out ~ '.yml' if timelock_way_out else timelock_procedure_playbook }}"
 
+# A condition on the playbook's import may differ between hosts, and need not be defined for localhost. Ansible gives a
+# task to one host after the other, up to the first for which run_once is true.
+timelock_is_last_node: >-
+  {{ ansible_play_batch[-2:] == [inventory_hostname, 'localhost']
+     and 'localhost' not in groups['atlasdb_services'] | default([]) }}
+timelock_is_left_out: >-
+  {{ atlasdb_look.skipped | default(false) and atlasdb_service_name | default('') is string
+     and atlasdb_service_name | default('') is truthy }}
+timelock_acts_for_all: "{{ not timelock_is_left_out or timelock_is_last_node }}"
+
 # What is asked for the service: what the playbook is for, or what resume.yml or abort.yml has chosen by its record.
 timelock_choices: "{{ hostvars['localhost'].timelock_chosen_ways | default({}) }}"
 timelock_request: >-

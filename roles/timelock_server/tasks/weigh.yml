@@ -2,6 +2,18 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+- name: Refuse to run on a part of the cluster, or of the playbook
+  ansible.builtin.fail:
+    msg: "{{ timelock_server_hindrance }}"
+  vars:
+    timelock_server_playing: "{{ groups['timelock_servers'] | default([]) | select('in', ansible_play_hosts_all) }}"
+    timelock_server_dropped: "{{ timelock_server_playing | reject('in', ansible_play_hosts) }}"
+    timelock_server_hindrance: >-
+      {{ (timelock_server_dropped | atlasdb.timelock.failed_before).msg if timelock_server_dropped
+         else timelock_server_playing | atlasdb.timelock.selection_refusal(hostvars, 'timelock_server_look') }}
+  run_once: true
+  when: timelock_server_hindrance is truthy
+
 - name: Evaluate all servers together
   atlasdb.timelock.timelock_server_plan:
     nodes: >-

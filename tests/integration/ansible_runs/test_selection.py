@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 import yaml
 
@@ -13,6 +15,7 @@ from support.fleets.fleet import Run
 
 PLAYBOOKS = sorted(path.stem for path in playbooks.ROOT.glob("playbooks/*.yml"))
 MOTD = {"hosts": "all", "gather_facts": False, "tasks": [{"name": "Motd", "debug": {}, "tags": "motd"}]}
+LONG = pytest.mark.long("faults")
 
 
 @pytest.fixture
@@ -65,6 +68,54 @@ def test_imports_that_are_skipped_or_tagged_never_run_no_task(site):
     assert run.ok and run.output.count("TASK [") == 1 and _tasks(run) == {"Motd"}, run.tail
 
 
-def test_an_import_that_a_tag_selects_is_planned_whatever_the_name_of_the_tag(site):
-    run = site([MOTD, _imported("migrate", tags=["never", "plan"])], "--tags", "plan")
+def test_an_import_that_a_tag_selects_is_planned_with_a_warning_of_a_condition_that_may_change(site):
+    run = site([MOTD, _imported("migrate", tags=["never", "plan"], when="now().year > 2000")], "--tags", "plan")
+    assert "import reads the clock or a lookup" in run.output, run.tail
     assert "Motd" not in _tasks(run) and any("orders: probe-blind" in reason for reason in run.reasons), run.tail
+
+
+def test_imports_whose_condition_is_false_for_the_fleet_do_nothing_whatever_it_is_for_localhost(site):
+    undefined = [_imported(playbook, when="unwanted") for playbook in ("resume", "timelock_servers")]
+    run = site([*undefined, _imported("repair", when="unwanted | default(true)"), MOTD])
+    assert run.ok and _tasks(run) == {"Motd"}, run.tail
+
+
+@pytest.mark.parametrize(
+    ("playbook", "host"),
+    [
+        ("resume", "orders-1"),
+        ("timelock_servers", "server-1"),
+        pytest.param("migrate", "users-1", marks=LONG),
+        pytest.param("status", "orders-1", marks=LONG),
+    ],
+)
+def test_a_condition_that_leaves_out_a_host_is_refused_by_name(site, playbook, host):
+    run = site([_imported(playbook, when=f"inventory_hostname != '{host}'")])
+    said = f"inventory-vars-disagree: The condition (when) of this playbook's import is false for {host}, and true"
+    assert not run.ok and run.said()[-1].startswith(said), run.tail
+
+
+@pytest.mark.parametrize(
+    ("playbook", "task"),
+    [
+        ("migrate", "Check how the playbook was called, and plan"),
+        ("timelock_servers", "Restart"),
+        pytest.param("migrate", "Keep the plan where every play finds it", marks=LONG),
+        pytest.param("resume", "Read stores and TimeLock", marks=LONG),
+        pytest.param("repair", "Gather facts for hooks and templates", marks=LONG),
+        pytest.param("timelock_servers", "Evaluate", marks=LONG),
+    ],
+)
+def test_a_start_in_the_middle_of_a_playbook_is_refused_by_name(site, playbook, task):
+    run = site([_imported(playbook)], "--start-at-task", task, "-e", "timelock_release_lock=dead")
+    assert not run.ok and re.search("plan-stale: .*--start-at-task", run.said()[-1]), run.tail
+
+
+@pytest.mark.parametrize(
+    ("playbook", "host"), [("migrate", "orders-1"), pytest.param("timelock_servers", "server-2", marks=LONG)]
+)
+def test_a_host_that_has_failed_in_an_earlier_play_is_named_with_that_cause(site, playbook, host):
+    failing = {**MOTD, "tasks": [{"fail": {}, "when": f"inventory_hostname == '{host}'"}]}
+    run = site([failing, _imported(playbook)])
+    said = f"Ansible leaves out {host}: it failed, or was not reached, in an earlier play. Fix what that play says"
+    assert said in run.output and "without --limit" not in run.output, run.tail

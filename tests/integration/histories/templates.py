@@ -25,6 +25,7 @@ ENVIRONMENT = jinja2.Environment(undefined=Undefined)
 ENVIRONMENT.filters.update(
     bool=lambda value: str(value).lower() in ("true", "yes", "1"), combine=lambda one, other: {**one, **other},
     flatten=core.flatten, regex_replace=core.regex_replace, quote=shlex.quote, zip=zip, difference=mathstuff.difference,
+    intersect=lambda one, other: [item for item in one if item in other],
 )  # fmt: skip
 ENVIRONMENT.tests.update(
     truthy=bool, falsy=lambda value: not value, failed=lambda result: bool(result.get("failed")),

@@ -9,5 +9,5 @@
       delegate_to: localhost
       run_once: true
       vars: {ansible_become: false}
-  run_once: true
+  run_once: "{{ timelock_acts_for_all }}"
   when: timelock_cleanup_tasks | length > 0

@@ -30,6 +30,7 @@
   delegate_to: localhost
   delegate_facts: true
   run_once: true
+  when: atlasdb_look is defined
 
 - name: Note that the run has no plan yet
   ansible.builtin.set_fact:

@@ -28,6 +28,7 @@ USED = {
     "ansible.executor.task_queue_manager": [
         "self._stats = ", "def load_callbacks(self)", "def send_callback(self, method_name, *args, **kwargs)",
         "def send_display(self, method, *args, **kwargs)", "def send_prompt(self, **kwargs)",
+        "start_at_done=self._start_at_done",
     ],
     "ansible.inventory.data": ["self.processed_sources"],
     "ansible.inventory.manager": [
