@@ -14,12 +14,12 @@ from ansible.plugins.action.gather_facts import ActionModule as GathersFacts
 
 from ..plugin_utils.actions.preload import preload
 from ..plugin_utils.actions.reconnecting import Reconnecting
-from ..plugin_utils.ansible_insides import fail_if_unreachable
+from ..plugin_utils.hooks.containment import contain_hooks
 from ..plugin_utils.hooks.task_files import OPTIONS, runs_hooks
 
 preload()
 # The run's own process loads this file before any hook runs, and its workers inherit the change.
-fail_if_unreachable("atlasdb_is_hook")
+contain_hooks()
 
 
 class ActionModule(Reconnecting, GathersFacts):  # type: ignore[misc]

@@ -24,16 +24,18 @@ from functools import partial
 from types import CodeType
 from typing import Any
 
-from ansible import context
+from ansible import constants, context
 from ansible._internal._task import TaskContext
 from ansible._internal._templating._jinja_bits import AnsibleEnvironment
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
+from ansible.executor.play_iterator import PlayIterator
 from ansible.executor.process.worker import WorkerProcess
 from ansible.executor.task_executor import TaskExecutor
 from ansible.executor.task_queue_manager import TaskQueueManager
 from ansible.inventory.host import Host
 from ansible.inventory.manager import InventoryManager
 from ansible.playbook.block import Block
+from ansible.playbook.handler import Handler
 from ansible.playbook.play import Play
 from ansible.playbook.role import Role
 from ansible.playbook.role_include import IncludeRole
@@ -76,6 +78,13 @@ def folder_of(role: Role) -> str:
 
 def block_of(task: Task) -> Block:
     return task._parent
+
+
+def load_task_beside(task: Task, keywords: dict[str, Any]) -> Task:
+    """Return a new task with the block, the role and the place in a file that ``task`` has."""
+    loaded = Task.load(keywords, block=task._parent, role=task._role, loader=task.get_loader())
+    loaded._origin = task._origin
+    return loaded
 
 
 def role_and_files(include: IncludeRole) -> list[str]:
@@ -196,6 +205,40 @@ def fail_if_unreachable(mark: str) -> None:
         raise AnsibleError(said)
 
     TaskExecutor._execute_internal = execute_or_fail
+
+
+def rewrite_included_blocks(mark: str, rewrite: Callable[[Block, Play], None]) -> None:
+    """From now on ``rewrite`` gets each included block with the variable ``mark``, before any host runs it."""
+    select = Block.filter_tagged_tasks
+
+    def select_and_rewrite(block: Block, *args: Any, **kwargs: Any) -> Block:
+        selected = select(block, *args, **kwargs)
+        if mark in selected.get_vars():
+            rewrite(selected, selected._play)
+        return selected
+
+    Block.filter_tagged_tasks = select_and_rewrite
+
+
+def fail_if_handler_is_missing(mark: str) -> None:
+    """From now on a task with the variable ``mark`` gets a handler that fails, if the one that it notifies is missing.
+
+    Ansible would end the whole run at once.
+    """
+    search = StrategyBase.search_handlers_by_notification
+
+    def search_or_add(strategy: StrategyBase, name: str, iterator: PlayIterator) -> list[Handler]:
+        found = list(search(strategy, name, iterator))
+        task, play = iterator.all_tasks[iterator.cur_task - 1], iterator._play
+        if found or not constants.ERROR_ON_MISSING_HANDLER or mark not in task.get_vars():
+            return found
+        failing = {"name": name, "ansible.builtin.fail": {"msg": f"there is no handler '{name}'"}}
+        block = Block.load([failing], play, use_handlers=True, loader=play.get_loader())
+        play.handlers = [*play.handlers, block]
+        iterator.handlers.extend(block.block)
+        return list(block.block)
+
+    StrategyBase.search_handlers_by_notification = search_or_add
 
 
 class PlayInWorker(TaskQueueManager):  # type: ignore[misc]

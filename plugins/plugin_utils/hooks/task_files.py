@@ -48,9 +48,11 @@ def runs_hooks(variables: Mapping, templar: Templar) -> bool:
     return bool(templar.template(variables.get("timelock_starts_nodes", True)))
 
 
-def has_all_variables(variables: Mapping) -> bool:
-    """Whether the hooks will have no more variables than these. A user's playbook may add some after the plan."""
-    return "timelock_step" in variables or all(map(_is_of_collection, context.CLIARGS.get("args") or ()))
+def has_all_variables(variables: Mapping, task: Task) -> bool:
+    """Whether the hooks will have no more variables and handlers than ``task``. A user's own play may add some."""
+    is_applied_by_collection = "timelock_applied_plan" in variables and _is_of_collection(task.get_play().get_path())
+    called = context.CLIARGS.get("args") or ()
+    return "timelock_step" in variables or is_applied_by_collection or all(map(_is_of_collection, called))
 
 
 def _is_of_collection(playbook: str) -> bool:

@@ -23,6 +23,7 @@ from ansible.errors import (
     AnsibleTemplateSyntaxError,
     AnsibleUndefinedVariable,
 )
+from ansible.playbook.handler import Handler
 from ansible.playbook.task import Task
 from ansible.plugins.loader import action_loader, module_loader
 from ansible.template import Templar, trust_as_template
@@ -31,6 +32,7 @@ from jinja2 import Environment, TemplateSyntaxError
 from ...module_utils.printable import brief, printable
 from ..inventory.internal_variables import PREFIXES, internal_names
 from ..inventory.variable_places import texts_in
+from .containment import why_forbidden
 
 UNKNOWN = object()
 """The value of an expression that cannot be evaluated yet."""
@@ -118,7 +120,10 @@ class Trial:
             for claim in texts_in(task.args.get("that")):
                 if not is_template(claim):
                     self._holds(task, turn, claim)
-        if _name(task) == "meta" and str(task.args.get("_raw_params")).startswith("end_"):
+        self._try_notifications(task, turn)
+        if why := why_forbidden(task):
+            self.note(task, turn.runs, f"{why}. Skip its other tasks with when")
+        elif _name(task) == "meta" and task.args.get("_raw_params") == "end_role":
             self._limit = Runs.MAYBE
 
     def pass_task(self, task: Task) -> None:
@@ -130,6 +135,19 @@ class Trial:
             self.make_late(None if is_open else task.args)
         elif _defines_any_name(task):
             self.make_late(None)
+
+    def _try_notifications(self, task: Task, turn: Turn) -> None:
+        """Note each handler that ``task`` notifies, and that the play does not have by then."""
+        if not task.notify or task.changed_when in (False, [False]):
+            return
+        handlers = [handler for block in task.get_play().handlers for handler in block.block]
+        quiet = turn._replace(runs=Runs.NEVER)
+        known = [self.value(task, quiet, name) for handler in handlers for name in _names_of(handler)]
+        is_fatal = constants.ERROR_ON_MISSING_HANDLER and UNKNOWN not in known
+        for name in texts_in(self.value(task, turn, task.notify)):
+            if name not in known:
+                why = f"there is no handler '{name}'. Only the roles that a hook includes give it handlers"
+                self.note(task, turn.runs if is_fatal else Runs.MAYBE, why)
 
     def _items(self, task: Task, outer: Turn) -> list[Turn]:
         if task.loop is None:
@@ -203,6 +221,11 @@ def _may_be_left_out(task: Task, variables: Mapping[str, Any]) -> bool:
     """Whether the tags of this call leave the task out. Those of the next call may not."""
     play = task.get_play()
     return not task.evaluate_tags(play.only_tags, play.skip_tags, variables)
+
+
+def _names_of(handler: Handler) -> list[str]:
+    """Return the names and topics by which ``handler`` can be notified."""
+    return [handler.name, *(handler.get_name(include_role_fqcn=is_full) for is_full in (True, False)), *handler.listen]
 
 
 def _name(task: Task) -> str:

@@ -12,7 +12,7 @@
       ansible.builtin.set_fact:
         "{{ atlasdb_start }}": "{{ atlasdb_started | combine({'after_start': 'they did not end'}) }}"
 
-    # After meta: end_host, later waves would not miss the node, and would run the same hook on every other service.
+    # If Ansible drops the node, later waves must not run the same hook on every other service.
     - name: Let later waves know that it has begun
       ansible.builtin.set_fact:
         "timelock_in_hook_{{ timelock_planned.number }}": true
@@ -21,8 +21,9 @@
       when: timelock_is_coordinator | default(false)
 
     - name: Do it
-      ansible.builtin.include_tasks: "{{ atlasdb_after_start_tasks }}"
-      vars: {atlasdb_is_hook: true}
+      ansible.builtin.import_tasks: run_hook_and_handlers.yml
+      vars:
+        atlasdb_hook_file: "{{ atlasdb_after_start_tasks }}"
 
     - name: Note that it is done
       ansible.builtin.set_fact:

@@ -3,8 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Do what the service wants done before it stops
-  ansible.builtin.include_tasks: "{{ atlasdb_before_stop_tasks }}"
-  vars: {atlasdb_is_hook: true}
+  ansible.builtin.include_tasks: run_hook_and_handlers.yml
+  vars:
+    atlasdb_hook_file: "{{ atlasdb_before_stop_tasks }}"
   when:
     - atlasdb_before_stop_tasks | length > 0
     - atlasdb_offline is not defined

@@ -47,3 +47,4 @@ atlasdb_files_looked_at:
 atlasdb_outnumbers_forks: "{{ ansible_play_batch | length > ansible_forks }}"
 # Whether a failure is only a result, which a later task judges with those of the other nodes.
 atlasdb_is_judged: "{{ timelock_judges | default(false) }}"
+atlasdb_task_timeout: "{{ lookup('ansible.builtin.config', 'TASK_TIMEOUT') }}"

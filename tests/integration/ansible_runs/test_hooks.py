@@ -19,6 +19,7 @@ __all__ = ["lab"]
 
 REFUSAL = "The balancer takes nobody"
 NO_ANSWER = "balancer cannot be reached: "
+NOT_ALLOWED = "meta: end_host is not allowed in a hook"
 TOLD = "{{ told }}.yml"
 
 
@@ -59,8 +60,9 @@ def _fails(node: Node, _folder: Path) -> dict:
     return {"ansible.builtin.fail": {"msg": f"{REFUSAL}."}, "when": f"inventory_hostname == '{node.name}'"}
 
 
-def _is_dropped(node: Node) -> dict:
-    return {"ansible.builtin.meta": "end_host", "when": f"inventory_hostname == '{node.name}'"}
+def _ends_its_host(node: Node) -> dict:
+    """The plan runs no lookup, and so only warns of it."""
+    return {"ansible.builtin.meta": "end_host", "when": [f"inventory_hostname == '{node.name}'", "q('list', 1) != []"]}
 
 
 def _gets_no_answer(node: Node, folder: Path) -> dict:
@@ -100,7 +102,7 @@ def story(lab, tmp_path_factory):
         balancers[joining].join(_fails(joining.nodes[1], folder))
         balancers[hidden].join()
         balancers[hidden].leave({"ansible.builtin.fail": {"msg": "The token hunter2"}, "no_log": True})
-        balancers[lost].leave(_is_dropped(lost.nodes[0]))
+        balancers[lost].leave(_ends_its_host(lost.nodes[0]))
         (folder / later.name / "more.yml").write_text(yaml.safe_dump([{"ansible.builtin.debug": {"msg": "beside it"}}]))
         told_more = {"ansible.builtin.set_fact": {"told": "more"}}
         included = {"ansible.builtin.include_tasks": TOLD}
@@ -162,13 +164,11 @@ def test_what_a_task_hides_that_fails_before_the_stop_stands_nowhere(story):
     assert _modes(story.hidden, "embedded").items() <= story.modes.items()
 
 
-def test_no_node_is_held_once_the_first_is_lost_on_the_way_out_of_its_load_balancer(story):
-    """Ansible drops the node, and with it who would put the others back."""
-    said = (
-        f"{story.lost.name}: in step 'stop': node-lost: The node {story.lost.nodes[0].name} was left out of this step."
-    )
-    assert any(line.startswith(said) for line in story.first.verdict), story.first.verdict
-    assert any("Those that had left a load balancer are out of it" in line for line in story.first.verdict)
+def test_no_node_is_held_once_the_first_would_end_its_play_on_the_way_out_of_its_load_balancer(story):
+    """Ansible would drop the node, and with it who puts the others back."""
+    said = f"{story.lost.name}: in step 'stop': hook-failed: {story.lost.nodes[0].name}: atlasdb_before_stop_tasks"
+    assert any(line.startswith(f"{said} failed: {NOT_ALLOWED}") for line in story.first.verdict), story.first.verdict
+    assert f"{story.lost.name}: put back: the service runs as before." in story.first.verdict
     assert _modes(story.lost, "leader").items() <= story.modes.items()
     assert _ended(story.second, story.lost) == "migrated", story.second.tail
 
@@ -216,15 +216,15 @@ def test_a_balancer_that_does_not_answer_for_the_first_node_keeps_no_node_down(l
 
 
 @pytest.mark.long("faults")
-def test_a_service_is_not_migrated_before_a_node_that_ansible_dropped_has_joined_its_load_balancer(lab, tmp_path):
+def test_a_service_is_not_migrated_before_a_node_whose_hook_ends_the_play_has_joined_its_load_balancer(lab, tmp_path):
     with fleet(lab, tmp_path, 2) as services:
         (service,), (first, second) = services.services, services.nodes
         balancer = Balancer(tmp_path)
         services.set(**balancer.variables)
-        balancer.join(_is_dropped(second))
+        balancer.join(_ends_its_host(second))
         run = services.play("migrate.yml")
         assert not run.ok and run.codes == ["hook-failed"], run.tail
-        said = f"hook-failed: atlasdb_after_start_tasks failed on {second.name}: they did not end. Fix the task"
+        said = f"hook-failed: atlasdb_after_start_tasks failed on {second.name}: {NOT_ALLOWED}. Fix the task"
         assert any(line.startswith(f"{service.name}: in step 'restart_others': {said}") for line in run.verdict)
         assert balancer.heard()["join"] == {first.name}
         balancer.join()
@@ -233,16 +233,16 @@ def test_a_service_is_not_migrated_before_a_node_that_ansible_dropped_has_joined
 
 
 @pytest.mark.long("faults")
-def test_no_service_is_begun_after_one_whose_first_node_was_lost_on_its_way_into_its_load_balancer(lab, tmp_path):
+def test_a_first_node_whose_hook_ends_its_play_keeps_no_other_down_and_no_later_service_is_begun(lab, tmp_path):
     with fleet(lab, tmp_path, 2, 1) as services:
         (service, later), first = services.services, services.nodes[0]
         balancer = Balancer(tmp_path)
         services.set(**balancer.variables)
-        balancer.join(_is_dropped(first))
+        balancer.join(_ends_its_host(first))
         run = services.play("migrate.yml")
         assert not run.ok
-        lost = f"{service.name}: {first.name} was lost in a task of atlasdb_before_stop_tasks or"
-        assert any(line.startswith(lost) for line in run.verdict), run.tail
+        assert any(f"failed on {first.name}: {NOT_ALLOWED}" in line for line in run.verdict), run.tail
+        assert balancer.heard()["join"] == {service.nodes[1].name}
         assert f"{later.name}: not begun" in [line.partition(",")[0] for line in run.verdict], run.verdict
         balancer.join()
         services.migrate()

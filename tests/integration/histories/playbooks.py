@@ -59,7 +59,7 @@ class Task:
             self.block = self._tasks(self.given)
         elif self.is_include or self.action in ("import_tasks", "import_role"):
             self._refer_to_file()
-        else:
+        elif self.action != "meta":  # Only a hook comes to one, and no history has a hook.
             self.arguments = list(compile_variables(self.given).items())
         self.rescue, self.always = self._tasks(written.get("rescue", [])), self._tasks(written.get("always", []))
 

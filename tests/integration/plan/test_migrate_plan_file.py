@@ -202,7 +202,7 @@ def test_a_service_is_put_back_when_its_time_is_used_up_and_what_ansible_is_told
             "ANSIBLE_ANY_ERRORS_FATAL": "1",
             "ANSIBLE_TASK_TIMEOUT": "1",
             "ANSIBLE_ENABLE_TASK_DEBUGGER": "1",
-            "ANSIBLE_RUN_TAGS": "other",
+            "ANSIBLE_SKIP_TAGS": "always",
             "TZ": "Asia/Tokyo",
         }
         urls = ("-e", f"timelock_server_urls={','.join(url.partition('://')[2] for url in lab.timelock.urls)}")

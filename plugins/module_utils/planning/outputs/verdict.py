@@ -292,7 +292,7 @@ def _failed(
 _LOST = (
     "{} was lost in a task of atlasdb_before_stop_tasks or atlasdb_after_start_tasks, so that nobody went on with the"
     " others, or put them back. Those that had left a load balancer are out of it. Ansible drops a node at"
-    " meta: end_host, and at an include that it cannot load: see its output above"
+    " an include that it cannot load: see its output above"
 )
 
 

@@ -8,6 +8,7 @@
     apply:
       delegate_to: localhost
       run_once: true
+      timeout: "{{ lookup('ansible.builtin.config', 'TASK_TIMEOUT') }}"
       vars: {ansible_become: false}
   run_once: "{{ timelock_acts_for_all }}"
   when: timelock_cleanup_tasks | length > 0

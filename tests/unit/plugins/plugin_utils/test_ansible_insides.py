@@ -20,6 +20,7 @@ INSIDES = PLUGINS / "plugin_utils" / "ansible_insides.py"
 USED = {
     "ansible._internal._task": ["class TaskContext"],
     "ansible._internal._templating._jinja_bits": ["class AnsibleEnvironment(SandboxedEnvironment)"],
+    "ansible.executor.play_iterator": ["self._play = ", "self.handlers = ", "self.all_tasks = ", "self.cur_task = "],
     "ansible.executor.process.worker": [
         "self._final_q = ", "self._play_context = ", "display.set_queue(", "def start(self)",
     ],
@@ -39,13 +40,16 @@ USED = {
         "self._uuid = get_unique_id()", "self._origin", "self._loader = ", "self._variable_manager = ",
         "def dump_attrs(", "def from_attrs(",
     ],
+    "ansible.playbook.block": ["def filter_tagged_tasks(self", "self._play = "],
     "ansible.playbook.role": ["self._role_name", "self._role_path", "self._role_collection", "self._default_vars"],
     "ansible.playbook.role_include": ["self._role_name", "self._from_files"],
     "ansible.playbook.task": ["self._role = ", "self._parent = ", "self.implicit = "],
     "ansible.plugins.strategy": [
         "self._tqm = ", "Thread(target=results_thread_main, args=(self,))", "getattr(display, result.method)",
         "self._tqm.send_callback(", "def _queue_task(self", "self._workers = tqm._workers",
+        "def search_handlers_by_notification(self, notification: str, iterator",
     ],
+    "ansible.plugins.strategy.linear": ["new_block.filter_tagged_tasks(", "iterator.cur_task += 1"],
     "ansible.utils.display": ["self._final_q.send_display(", "self._final_q.send_prompt(", "seconds=seconds"],
     "ansible.utils.vars": ["random_int[0:4]"],
     "ansible.vars.manager": [

@@ -29,6 +29,7 @@ def refuse(tmp_path):
     files = {
         "defaults/main.yml": {"pool": "web"},
         "tasks/leave.yml": [{"include_tasks": "{{ role_path }}/tasks/say.yml"}, {"include_tasks": "say.yml"}],
+        "handlers/main.yml": [{"name": "Reload", "listen": "pool changed", "debug": {}}],
         "tasks/say.yml": [{"debug": {"msg": "{{ pool }} {{ weight }}"}}],
     }
     for name, content in files.items():
@@ -107,6 +108,7 @@ def test_no_password_is_told_of_arguments_that_cannot_be_split(refuse):
 TYPO = {"debug": {"msg": "{{ typo }}"}}
 ASKED = {"command": "true", "register": "asked"}
 ROLE = {"name": "balancer", "tasks_from": "leave"}
+BALANCER = {"include_role": {"name": "balancer"}}
 NODE = {"port": 80, "ansible_facts": {"hostname": "one"}, "hostvars": {"lb": {}}, "groups": {"all": ["lb"]}}
 
 
@@ -130,6 +132,9 @@ NODE = {"port": 80, "ansible_facts": {"hostname": "one"}, "hostvars": {"lb": {}}
         ([{"include_tasks": "told.yml"}], "wanted"),
         ([{"include_role": ROLE}], "weight"),
         ([{"import_role": ROLE}], "weight"),
+        ([{**ASKED, "notify": "Reload"}], "no handler 'Reload'"),
+        ([{"block": [ASKED], "notify": ["{{ 'pool' }} changed"]}, BALANCER], "no handler 'pool changed'"),
+        *(([{"meta": ending, "when": "port == 80"}], ending) for ending in ("end_host", "end_batch", "end_play")),
     ],
 )
 def test_a_task_that_will_fail_is_found_with_its_place(refuse, tasks, said):
@@ -158,6 +163,10 @@ def test_a_task_that_will_fail_is_found_with_its_place(refuse, tasks, said):
         [{"add_host": {"name": "a", "groups": "new"}}, {"debug": {"msg": "{{ groups.new }}"}}],
         [{"include_role": ROLE, "vars": {"weight": 1}}],
         [{"include_role": {**ROLE, "apply": {"vars": {"weight": 1}}}}],
+        [BALANCER, {**ASKED, "notify": ["Reload", "balancer : Reload", "pool changed"]}],
+        [{**ASKED, "notify": "Reload"}, {"import_role": {"name": "balancer"}}],
+        [{**ASKED, "notify": "Reload", "changed_when": False}, {"debug": {}, "notify": "{{ asked.stdout }}"}],
+        [{"meta": "end_play", "when": "port == 81"}],
     ],
 )
 def test_a_hook_that_works_is_neither_refused_nor_doubted(refuse, tasks):
@@ -170,9 +179,10 @@ def test_a_hook_that_works_is_neither_refused_nor_doubted(refuse, tasks):
         [ASKED, {**TYPO, "when": "asked.rc > 0"}],
         [{**TYPO, "ignore_errors": True}],
         [{**TYPO, "tags": "never"}],
+        [ASKED, {**ASKED, "notify": "typo", "when": "asked.rc > 0"}],
         [{"block": [TYPO], "rescue": NOTHING}],
         [{"block": NOTHING, "rescue": [TYPO]}],
-        [ASKED, {"meta": "end_host", "when": "asked.rc == 0"}, TYPO],
+        [ASKED, {"meta": "end_role", "when": "asked.rc == 0"}, TYPO],
         [{"debug": {"msg": "{{ hostvars.lb.typo }}"}}],
     ],
 )
