@@ -53,7 +53,9 @@ def call_refusal(plan_file: str | None, localhost: Mapping[str, object], tags: S
     return ""
 
 
-def selection_refusal(hosts: Sequence[str], hostvars: Mapping[str, Any], result: str, has_first_play: bool = True) -> str:
+def selection_refusal(
+    hosts: Sequence[str], hostvars: Mapping[str, Any], result: str, has_first_play: bool = True
+) -> str:
     """Why the playbook would run in part; empty if it runs whole. Its plan first registers ``result`` on ``hosts``."""
     try:
         require_whole_playbook({host: hostvars[host].get(result) for host in hosts}, has_first_play)

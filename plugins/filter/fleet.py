@@ -22,13 +22,16 @@ from urllib.parse import urlsplit
 import yaml
 from ansible.errors import AnsibleError, AnsibleFilterError
 from ansible.module_utils.parsing.convert_bool import boolean
+from ansible.parsing.dataloader import DataLoader
 from ansible.parsing.yaml.dumper import AnsibleDumper
+from ansible.utils.vars import load_extra_vars
 from jinja2 import Undefined, UndefinedError
 
 from ..module_utils.look import NodeLook
 from ..module_utils.node.managers.by_name import has_pid_file
 from ..module_utils.node.managers.scripts import SLS_SCRIPT
 from ..module_utils.planning import waves
+from ..module_utils.planning.checks import task_files
 from ..module_utils.planning.course import MIGRATE
 from ..module_utils.planning.nodes import FleetNode
 from ..module_utils.planning.outputs import document, expected, status, steadiness, verdict
@@ -160,6 +163,7 @@ def fleet_nodes(hosts, hostvars) -> list[FleetNode]:
                 "confirmed_down": _names(variables.get("timelock_confirmed_down")),
                 "migration": str(variables.get("timelock_migration", "manual")),
                 "is_new": _said(variables, "atlasdb_service_is_new"),
+                **_task_files(host, given, hostvars),
                 "variables": {
                     **{name: str(variables.get(name, "")) for name in SERVICE_VARIABLES},
                     "atlasdb_kvs_new_login": str(_new_login(variables).get("username", "")),
@@ -168,6 +172,17 @@ def fleet_nodes(hosts, hostvars) -> list[FleetNode]:
             }
         )
     return nodes
+
+
+def _task_files(host: str, given: Mapping, hostvars: Mapping) -> FleetNode:
+    """Return the hooks and clean-up among the variables ``given`` to a host. ``hostvars`` lack those of playbooks."""
+    named, variables = {}, _Readable(given)
+    for name in filter(given.__contains__, task_files.OPTIONS):
+        # A name that is made of facts cannot be read for a node that is lost.
+        if variables.get(name) or name not in variables or name in load_extra_vars(DataLoader()):
+            named[name] = _text(variables, name)
+    own = [name for name, path in named.items() if path and path != _text(_Readable(hostvars[host]), name)]
+    return {"task_files": named, "set_by_playbook": own} if named else {}
 
 
 def _read(variables, name):

@@ -334,6 +334,9 @@ CODES = {
         "window",
         "The output says which step took the time: fix the cause, or raise timelock_window_limit.",
     ),
+    "hook-missing": Code(
+        "plan", "Give the run the task files that the message names, or set each of those options to nothing with -e."
+    ),
     "plan-stale": Code("plan", "Make a new plan, and read it."),
     "node-unhealthy": Code(
         "after",

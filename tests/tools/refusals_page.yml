@@ -496,6 +496,9 @@ The run and its lock:
   window-too-long: |
     *Window.* The service was down for longer than `timelock_window_limit` before the invalidation, and was put back.
     Mostly nodes stop slowly, or sessions linger. Fewer services at once (`timelock_waves`) help too.
+  hook-missing: |
+    The unfinished run had a [hook](inventory.md#hooks) or `timelock_cleanup_tasks`, and `resume` or `abort` has none.
+    Nodes would stay out of their load balancer.
   plan-stale: |
     *Plan, prepare.* Something other than the bound has changed since the plan was made. Or the plan file holds no plan,
     or is [too large](inventory.md#sizes-of-files). Or a job of [a

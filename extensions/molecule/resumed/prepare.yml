@@ -13,7 +13,8 @@
         --extra-vars controller_pid=$$ --extra-vars {{ hook | to_json | quote }}
       vars:
         hook:
-          atlasdb_after_start_tasks: "{{ playbook_dir }}/tasks/kill_controller.yml"
+          atlasdb_after_start_tasks: &hook >-
+            {{ lookup('ansible.builtin.env', 'MOLECULE_SCENARIO_DIRECTORY') }}/tasks/kill_controller.yml
       register: migration
       changed_when: true
       failed_when: migration.rc != -9
@@ -21,4 +22,8 @@
 - name: See that the status says what to run
   ansible.builtin.import_playbook: ../common/expect.yml
   vars:
-    expected: {state: unfinished, up: 1/2, do: resume.yml --limit orders}
+    hook: *hook
+    expected:
+      state: unfinished
+      up: 1/2
+      do: resume.yml --limit orders -e atlasdb_after_start_tasks={{ hook }}

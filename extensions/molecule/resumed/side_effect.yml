@@ -9,7 +9,8 @@
         --extra-vars controller_pid=$$ --extra-vars {{ options | to_json | quote }}
       vars:
         options:
-          atlasdb_after_start_tasks: "{{ playbook_dir }}/tasks/kill_controller.yml"
+          atlasdb_after_start_tasks: &hook >-
+            {{ lookup('ansible.builtin.env', 'MOLECULE_SCENARIO_DIRECTORY') }}/tasks/kill_controller.yml
           timelock_rename_to: shop
           timelock_quiet_seconds: 1
       register: rename
@@ -19,10 +20,14 @@
 - name: See that the status says how to give it up
   ansible.builtin.import_playbook: ../common/expect.yml
   vars:
-    expected: {state: being renamed, otherwise: abort.yml --limit orders}
+    hook: *hook
+    expected:
+      state: being renamed
+      otherwise: abort.yml --limit orders -e atlasdb_after_start_tasks={{ hook }}
 
 - name: Give it up
   ansible.builtin.import_playbook: atlasdb.timelock.abort
   vars:
+    atlasdb_after_start_tasks: *hook
     # The lab has no forgotten client. In production keep the default, which gives one the time to show itself.
     timelock_quiet_seconds: 1

@@ -93,6 +93,8 @@ class Request:
     """Whether NEW_LIST is only to start the nodes that are down."""
     limit: str = ""
     """The pattern for --limit that selects the service's nodes."""
+    task_file_options: str = ""
+    """The -e that a command for the service needs: see checks/task_files.py."""
     hosts: Mapping[str, str] = field(default_factory=dict)
     """The host of each node, as the inventory has it."""
 

@@ -13,7 +13,7 @@ from ..identity import bound_of
 from ..printable import printable
 from ..refusal import Refusal
 from ..stores.record import Holder
-from .checks import fence, inventory, kept_plan
+from .checks import fence, inventory, kept_plan, task_files
 from .checks.dependents import dependents, depends, unseen, words
 from .checks.shared_files import shared_file_facts
 from .confirmation import with_confirmed
@@ -21,6 +21,7 @@ from .course import LEFT_ALONE, MIGRATE, MOVES, NOTHING, REFUSED, RENAME
 from .facts import Request, Service, Timelock
 from .next_command import next_command
 from .nodes import FleetNode, Node, config_of
+from .on_record import OnRecord
 from .outputs.status import status_of
 from .outputs.table import diff_lines, rehearsal_lines, table
 from .plan_file import KeptPlan, kept_service
@@ -110,6 +111,7 @@ def plan_fleet(nodes: list[FleetNode], stores: Stores, timelock: dict, settings:
         found += without
         request = _request(members[0], settings, choice, reasons, {
             "limit": _limit(members, binding),
+            "task_file_options": task_files.options_for_files(members, OnRecord(store.get("record") or {})),
             "hosts": {member["name"]: member["host"] for member in members},
             "known_clients": tuple(settings["known_clients"] + store.get("known_clients", [])),
             "other_clients": other_clients(clients, name),
@@ -124,6 +126,8 @@ def plan_fleet(nodes: list[FleetNode], stores: Stores, timelock: dict, settings:
         plan = plan_service(service, [*split, *found])._replace(**shared[name])
         plan = plan._replace(next=next_command(service, plan, found)._asdict())
         plan = _as_way_out(service, plan, settings) if way_out else plan
+        plan = plan._replace(task_files=task_files.given_files(members), task_file_options=request.task_file_options)
+        plan = task_files.check_nothing_is_lacking(plan, members, is_way_out=bool(way_out))
         plan = plan if binding is None else kept_plan.hold_to(binding, name, plan)
         if plan.todo == MIGRATE:
             left_out = [other for other in services if other not in playing]

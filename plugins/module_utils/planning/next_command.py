@@ -219,4 +219,4 @@ def _rename(service: Service, namespace: str | None) -> Call:
 def _for(service: Service, playbook: str) -> str:
     named = [name for name in service.confirmed_down if name not in confirmed_on_record(service)]
     option = f" -e {shlex.quote(CONFIRMED_DOWN + '=' + ','.join(named))}" if named else ""
-    return f"{playbook} {limit_to([service.request.limit])}{option}"
+    return f"{playbook} {limit_to([service.request.limit])}{option}{service.request.task_file_options}"

@@ -53,6 +53,11 @@ class FleetNode(TypedDict, total=False):
     is_new: bool
     variables: dict[str, str]
 
+    task_files: dict[str, str]
+    """The path of each hook and of the clean-up, by option. It is empty if unreadable, or if -e sets it so."""
+    set_by_playbook: list[str]
+    """Those options that have their value from a playbook, which a printed command does not run."""
+
     # See named_nodes in plugin_utils/inventory/service_names.py.
     named: dict[str, str]
     in_group_of: list[str]

@@ -15,7 +15,7 @@ from typing import Any, Literal, Mapping, NamedTuple, Sequence, TypedDict, Union
 from ..identity import Identity
 from ..run.journal_line import Witness
 from ..stores.clients.sessions import View
-from ..stores.record import Fence, FlatRecord, Rehearsed
+from ..stores.record import Fence, FlatRecord, Rehearsed, TaskFiles
 from ..stores.session_names import LockHolder, Session
 from .course import REFUSED
 
@@ -211,6 +211,10 @@ class ServicePlan(NamedTuple):
     """0.6.0: The side for which the unfinished run has taken those proofs."""
     turns_around: bool = False
     """0.6.0: Whether the run gives up a rollback or a rename back that waits for an absent node."""
+    task_files: TaskFiles = NOTHING
+    """0.6.0: The hooks and the clean-up that the run has."""
+    task_file_options: str = ""
+    """0.6.0: The -e with which a printed command has those, and the ones of the unfinished run."""
     quorum: int = 1
     """0.5.0: How many nodes it takes for the run to go on."""
 

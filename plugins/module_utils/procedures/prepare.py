@@ -139,6 +139,7 @@ def _intent(known: Known) -> Document:
         "pooler": plan.view.get("pooler"),
         "fence": plan.fence,
         "own_migration": plan.own_begun,
+        "task_files": plan.task_files,
         "repair": plan.repair,
         "rehearsal": plan.rehearsal,
         "rename_to": known.namespace if known.direction == RENAME else None,

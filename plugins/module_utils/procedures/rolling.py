@@ -28,7 +28,7 @@ def prepare_list(caller: Coordinator, given: Given, intent: Intent) -> None:
     """
     known, servers = given.known, given.known.timelock["servers"]
     begun = servers if given.plan.todo == NEW_LIST else (given.plan.record or {}).get("new_list")
-    intent.document = update_record(caller, known, {"new_list": begun})["document"]
+    intent.document = update_record(caller, known, {"new_list": begun, "task_files": given.plan.task_files})["document"]
     fresh = ask_timelock(caller, known)
     require_timelock_above(given.plan, fresh["fresh_timestamp"])
     for node, used in given.plan.used_servers.items():

@@ -13,10 +13,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, TypedDict
+from typing import Any, Dict, TypedDict
 
 from ..identity import Identity
 from .clients.poolers import Pooler
+
+TaskFiles = Dict[str, Dict[str, str]]
+"""The paths of hooks and clean-up on the controller, by option and node."""
 
 
 class LifeSign(TypedDict):
@@ -184,6 +187,8 @@ class Document(TypedDict, total=False):
     """The list of servers that not every node has yet. Such a run is not ``unfinished``. Since 0.3.0."""
     bound_before: str | None
     """The live bound when the run began. Since 0.6.0."""
+    task_files: TaskFiles
+    """The hooks and the clean-up that the run has. Since 0.6.0."""
     aborted: bool
     """Whether abort.yml has begun to put the unfinished run back. Since 0.5.0."""
 

@@ -6,6 +6,10 @@
 
 from __future__ import annotations
 
+import os
+import shlex
+import signal
+
 import pytest
 import yaml
 
@@ -66,4 +70,64 @@ def test_an_entry_point_of_another_procedure_takes_the_one_that_the_plan_has(lab
     with fleet(lab, tmp_path, 1, rate=2) as services:
         run = _play(services, tmp_path / "own.yml", [*plays, play("atlasdb_services:localhost", "verdict")])
         assert run.ok, run.tail
+        services.assert_migrated()
+
+
+def _team(folder):
+    """Write a team's hooks, of which the first works by a role's handler, and return the variables that name them."""
+
+    def say(word):
+        return {"name": word, "shell": f"echo {word} >> {folder}/said"}
+
+    files = {
+        "balancer/handlers/main.yml": [say("leave")],
+        "balancer/tasks/main.yml": [{"command": "true", "notify": "leave"}],
+        "atlasdb_before_stop_tasks": [{"include_role": {"name": str(folder / "balancer")}}],
+        "atlasdb_after_start_tasks": [say("join")],
+        "timelock_cleanup_tasks": [say("clean")],
+    }
+    for name, tasks in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(yaml.safe_dump(tasks))
+    return {name: str(folder / name) for name in files if name.endswith("_tasks")}
+
+
+@pytest.mark.refuses("hook-missing")
+def test_resume_is_refused_without_the_hooks_of_an_import_and_the_printed_one_has_them(lab, tmp_path):
+    site = [{"import_playbook": "atlasdb.timelock.migrate", "vars": _team(tmp_path)}]
+    (tmp_path / "site.yml").write_text(yaml.safe_dump(site))
+    with fleet(lab, tmp_path / "fleet", 1, rate=2) as services:
+        run = services.begin(str(tmp_path / "site.yml"), breakpoints=("begin-invalidate",))
+        run.wait_at("begin-invalidate")
+        os.kill(run.process.pid, signal.SIGINT)
+        printed = run.wait().commands[0]
+        assert (tmp_path / "said").read_text().split() == ["leave"]
+
+        bare = services.refused(playbook="resume.yml", asked=(services.services[0].name,))
+        (reason,) = bare.reasons
+        assert ": hook-missing: " in reason and all(f"-e {name}={tmp_path}" in reason for name in site[0]["vars"])
+
+        typed = services.play("resume.yml", *shlex.split(printed.partition("timelock.resume ")[2]))
+        assert typed.ok and (tmp_path / "said").read_text().split() == ["leave", "leave", "join", "clean"], typed.tail
+        services.assert_migrated()
+
+
+@pytest.mark.long("faults")
+def test_a_selected_import_runs_whole_side_by_side_and_a_hook_that_ends_the_play_keeps_no_node_down(lab, tmp_path):
+    variables = {**_team(tmp_path), "timelock_side_by_side": 2, "timelock_waves": [2]}
+    imported = {"import_playbook": "atlasdb.timelock.migrate", "vars": variables, "tags": ["never", "timelock"]}
+    first = {"hosts": "all", "gather_facts": False, "tasks": [{"name": "Motd", "debug": {}, "tags": "timelock"}]}
+    options = ("--tags", "timelock", "--start-at-task", "Motd")
+    with fleet(lab, tmp_path / "fleet", 2, 1, rate=2) as services:
+        (tmp_path / "atlasdb_after_start_tasks").write_text("- {command: 'true', notify: Page}\n- meta: end_play\n")
+        refused = _play(services, tmp_path / "site.yml", [first, imported], *options)
+        assert refused.begun() == [] and "there is no handler 'Page'" in refused.reasons[0], refused.tail
+        assert "meta: end_play is not allowed" in refused.reasons[1], refused.tail
+
+        node = services.nodes[0]
+        ending = {"meta": "end_play", "when": f"lookup('env', 'A') == '' and inventory_hostname == '{node.name}'"}
+        (tmp_path / "atlasdb_after_start_tasks").write_text(yaml.safe_dump([ending]))
+        run = _play(services, tmp_path / "site.yml", [first, imported], *options)
+        said = f"hook-failed: atlasdb_after_start_tasks failed on {node.name}: meta: end_play is not allowed"
+        assert not run.ok and any(said in line for line in run.verdict), run.tail
         services.assert_migrated()

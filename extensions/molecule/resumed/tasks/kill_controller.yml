@@ -4,3 +4,4 @@
     argv: [sh, -c, "kill -KILL {{ controller_pid }}"]
   delegate_to: localhost
   changed_when: true
+  when: controller_pid is defined

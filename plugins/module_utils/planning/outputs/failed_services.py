@@ -98,18 +98,20 @@ class Failed(NamedTuple):
 def after_interruption(services: Iterable[ServicePlan], playbook: str) -> list[Instruction]:
     """What to type for the ``services`` that a run of ``playbook`` has left unfinished, without reading them.
 
-    Both commands ask the planner when they are typed. They need only the number that a person has named for a lost
-    TimeLock, which must reach no other service. A rollback without TimeLock cannot be given up.
+    Both commands ask the planner when they are typed. They need only the service's task files, and the number that a
+    person has named for a lost TimeLock. Neither must reach another service. A rollback without TimeLock cannot be
+    given up.
     """
     way_on, typed = ABORT if playbook == f"{ABORT}.yml" else RESUME, []
-    by_number = grouped(
-        (None if one.highest_proved or one.live else one.highest_issued, one.limit or ",".join(one.nodes))
+    by_options = grouped(
+        ((None if one.highest_proved or one.live else one.highest_issued, one.task_file_options), one)
         for one in services
     )
-    for number, limits in by_number.items():
-        typed.append(Instruction("To go on", f"{way_on}.yml {limit_to(limits)}{as_lost(number)}"))
+    for (number, files), alike in by_options.items():
+        options = limit_to(one.limit or ",".join(one.nodes) for one in alike) + files
+        typed.append(Instruction("To go on", f"{way_on}.yml {options}{as_lost(number)}"))
         if way_on == RESUME and number is None:
-            typed.append(Instruction(TO_GIVE_UP, f"{ABORT}.yml {limit_to(limits)}"))
+            typed.append(Instruction(TO_GIVE_UP, f"{ABORT}.yml {options}"))
     return typed
 
 
