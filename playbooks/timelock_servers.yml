@@ -15,8 +15,8 @@
   vars: &vars
     ansible_pipelining: "{{ timelock_pipelining | default(true) }}"
     timelock_server_applies: >-
-      {{ hostvars['localhost'].timelock_server_run | default(undef('no plan' | atlasdb.timelock.refusal_for)) is truthy
-         and not ansible_check_mode }}
+      {{ hostvars['localhost'].timelock_server_order | default(undef('no plan' | atlasdb.timelock.refusal_for))
+         is sequence and not ansible_check_mode }}
   tasks:
     - name: Look
       ansible.builtin.include_role:

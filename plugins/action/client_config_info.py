@@ -76,7 +76,8 @@ class ActionModule(Rendering, NodeAction):
         hooked = bool(self._templar.template(task_vars.get("atlasdb_before_stop_tasks", "")))
         look = cast("NodeLook", {"taken": stamp_now(), **super().run(tmp, task_vars)})
         warnings = [*hooks.faults, *hooks.doubts]
-        if hooks.faults and self._would_stop(look, task_vars) and has_all_variables(task_vars, self._task):
+        look["hook_faults"] = hooks.faults if hooks.faults and has_all_variables(task_vars, self._task) else []
+        if look["hook_faults"] and self._would_stop(look, task_vars):
             faults = [{"code": "inventory-vars-invalid", "found": f"{one}.", "do": _MEND_HOOK} for one in hooks.faults]
             look["problems"], warnings = [*look["problems"], *faults], hooks.doubts
         return {**look, "unseen_tasks": hooks.unseen, "hook_warnings": warnings, "has_stop_hook": hooked}

@@ -454,6 +454,7 @@ class NodeLook(Fault, total=False):
     has_stop_hook: bool  # Whether a hook runs before its stop. [0.3.0]
     taken: Stamp  # The controller's stamp from before the look. [0.3.0]
     hook_warnings: list[str]  # The tasks in its hooks that may fail. [0.4.0]
+    hook_faults: list[str]  # The tasks in its hooks that will fail. [0.6.0]
     changed: bool  # Ansible's: a look changes nothing.
     failed: bool  # Ansible's: the task has failed.
     unreachable: bool  # Ansible's: the host does not answer.

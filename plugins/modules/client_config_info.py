@@ -203,6 +203,12 @@ anew:
   returned: success
   type: dict
   version_added: 0.3.0
+hook_faults:
+  description: Messages about tasks in the node's hooks that will fail, also if the node is down and so not refused.
+  returned: success
+  type: list
+  elements: str
+  version_added: 0.6.0
 has_stop_hook:
   description: Whether C(atlasdb_before_stop_tasks) is set for the node. Such a hook may end the sessions of others.
   returned: success

@@ -498,7 +498,7 @@ The run and its lock:
     Mostly nodes stop slowly, or sessions linger. Fewer services at once (`timelock_waves`) help too.
   hook-missing: |
     The unfinished run had a [hook](inventory.md#hooks) or `timelock_cleanup_tasks`, and `resume` or `abort` has none.
-    Nodes would stay out of their load balancer.
+    Or the hook would now fail, as for a variable that only that run had. Nodes would stay out of their load balancer.
   plan-stale: |
     *Plan, prepare.* Something other than the bound has changed since the plan was made. Or the plan file holds no plan,
     or is [too large](inventory.md#sizes-of-files). Or a job of [a

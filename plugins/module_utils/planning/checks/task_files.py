@@ -14,17 +14,19 @@ import json
 import re
 import shlex
 from collections.abc import Mapping, Sequence
+from typing import cast
 
 from ...printable import printable
 from ...refusal import Refusal
 from ...stores.record import TaskFiles
 from ..course import MOVES
 from ..grouping import abbreviate_names
-from ..nodes import FleetNode
+from ..nodes import FleetNode, config_of
 from ..on_record import OnRecord
-from ..service_plan import ServicePlan
+from ..service_plan import Reason, ServicePlan
 
-OPTIONS = ("atlasdb_before_stop_tasks", "atlasdb_after_start_tasks", "timelock_cleanup_tasks")
+_CLEAN_UP = "timelock_cleanup_tasks"
+OPTIONS = ("atlasdb_before_stop_tasks", "atlasdb_after_start_tasks", _CLEAN_UP)
 
 _BARE = re.compile(r"[\w@%+:,./-]+")
 
@@ -48,31 +50,49 @@ def options_for_files(nodes: Sequence[FleetNode], record: OnRecord) -> str:
 
 
 def check_nothing_is_lacking(plan: ServicePlan, nodes: Sequence[FleetNode], is_way_out: bool) -> ServicePlan:
-    """Return the ``plan``, refused if resume or abort lacks a task file. Any other playbook gets a note."""
-    lacking = _lacking_files(nodes, OnRecord(plan.record or {}))
-    if not lacking or plan.todo not in MOVES:
+    """Return the ``plan``, refused if resume or abort lacks a task file, or what it needs. Others get a note."""
+    record = OnRecord(plan.record or {})
+    if plan.todo not in MOVES:
         return plan
-    named = "; ".join(f"{option} ({abbreviate_names(sorted({*paths.values()}))})" for option, paths in lacking.items())
-    found = f"unfinished run had task files that this one lacks: {named}"
+    if lacking := _lacking_files(nodes, record):
+        named = (f"{option} ({abbreviate_names(sorted({*paths.values()}))})" for option, paths in lacking.items())
+        found = f"unfinished run had task files that this one lacks: {'; '.join(named)}"
+        options = [_as_option(option, paths, nodes) for option, paths in lacking.items()]
+        added = f", or add{''.join(options)}" if all(options) else ""
+    elif fault := _first_fault(nodes, record):
+        found, added = f"unfinished run had a hook that would fail in this one: {fault}", ", or give them with -e"
+    else:
+        return plan
     if not is_way_out:
         return plan._replace(notes=[*plan.notes, printable(f"its {found}")])
-    options = [_as_option(option, paths, nodes) for option, paths in lacking.items()]
-    added = f", or add{''.join(options)}" if all(options) else ""
-    without = " ".join(f"-e {option}=" for option in lacking)
+    without = " ".join(f"-e {option}=" for option in lacking or sorted({*_recorded_files(record)} - {_CLEAN_UP}))
     do = f"Import this playbook with the variables of that run{added}. With {without} it goes on without them."
-    return plan.refused_for([Refusal("hook-missing", f"The {found}.", do).result()])
+    return plan.refused_for([cast(Reason, Refusal("hook-missing", f"The {found}.", do).result())])
+
+
+def _recorded_files(record: OnRecord) -> TaskFiles:
+    """Return the task files of the unfinished run, which may be one that brings a list of servers."""
+    is_unfinished = record.unfinished or record.document.get("new_list")
+    return (record.document.get("task_files") or {}) if is_unfinished else {}
 
 
 def _lacking_files(nodes: Sequence[FleetNode], record: OnRecord) -> TaskFiles:
     """Return the files of the unfinished run for which the operator has named neither another one, nor none."""
-    is_unfinished = record.unfinished or record.document.get("new_list")
-    recorded = record.document.get("task_files") or {} if is_unfinished else {}
+    recorded = _recorded_files(record)
     found: TaskFiles = {}
     for option in OPTIONS:
         for node in nodes:
             if (path := recorded.get(option, {}).get(node["name"])) and option not in node.get("task_files", {}):
                 found.setdefault(option, {})[node["name"]] = path
     return found
+
+
+def _first_fault(nodes: Sequence[FleetNode], record: OnRecord) -> str | None:
+    """Return a task that will fail, as for a missing variable, on a node that had a hook in the unfinished run."""
+    hooked = {name for option, paths in _recorded_files(record).items() if option != _CLEAN_UP for name in paths}
+    # A node that is lost has no facts, and runs no hook.
+    looks = (node["look"] for node in nodes if node["name"] in hooked and config_of(node))
+    return next((fault for look in looks if look for fault in look.get("hook_faults", ())), None)
 
 
 def _as_option(option: str, paths: Mapping[str, str], nodes: Sequence[FleetNode]) -> str:

@@ -26,9 +26,9 @@ JOIN = "atlasdb_after_start_tasks"
 HAD = {JOIN: dict.fromkeys(NAMES, "/join.yml")}
 
 
-def planned(had, way_out=None, states=HELD, record=None, **of_nodes):
+def planned(had, way_out=None, states=HELD, record=None, faults=(), **of_nodes):
     """The plan of a service whose last run ``had`` these task files."""
-    nodes = [{**node, **of_nodes} for node in fleets.nodes(*states)]
+    nodes = [{**node, "look": {**node["look"], "hook_faults": faults}, **of_nodes} for node in fleets.nodes(*states)]
     store = fleets.invalidated(record=fleets.record(**(record or {}), task_files=had))
     stores = {"orders": {**store, "sessions": store["sessions"][: states.count(SERVING[0])]}}
     if way_out:
@@ -48,6 +48,13 @@ def test_the_operator_may_name_the_same_file_another_or_none(path):
     plan = planned(HAD, "resume", task_files={JOIN: path})
     assert (plan.todo, plan.next["do"]) == ("migrate", RESUME)
     assert plan.task_files == ({JOIN: dict.fromkeys(NAMES, path)} if path else {})
+
+
+def test_a_way_out_is_refused_if_the_hook_of_the_unfinished_run_now_lacks_a_variable():
+    given = {"faults": ["'pool' is undefined"], "task_files": {JOIN: "/join.yml"}}
+    (refusal,) = planned(HAD, "resume", **given).refusals
+    assert refusal["code"] == "hook-missing" and "'pool'" in refusal["found"] and f"With -e {JOIN}= " in refusal["do"]
+    assert planned({}, "resume", **given).todo == "migrate"
 
 
 def test_another_playbook_goes_on_with_a_note():
