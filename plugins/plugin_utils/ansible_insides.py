@@ -18,6 +18,7 @@ import pickle
 import secrets
 import sys
 import threading
+from argparse import ArgumentParser
 from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager
 from functools import partial
@@ -120,6 +121,12 @@ def variables_of(task: Task, host: str, like: Mapping[str, Any] | None) -> dict[
     playing = {"_hosts": like["ansible_play_batch"], "_hosts_all": like["ansible_play_hosts_all"]} if like else {}
     variables: dict[str, Any] = manager.get_vars(play, inventory_of(manager).get_host(host), task, **playing)
     return variables
+
+
+def options_of(parser: ArgumentParser) -> dict[str, str]:
+    """Return the first long spelling of each option, by the key under which ``context.CLIARGS`` has its value."""
+    spellings = {action.dest: action.option_strings for action in parser._actions if action.option_strings}
+    return {key: min(options, key=lambda option: not option.startswith("--")) for key, options in spellings.items()}
 
 
 def state_of(queue: TaskQueueManager) -> dict[str, Any]:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Build the command line for another playbook of the collection, with the options of the current call."""
+"""Build the command line for another playbook of the collection, with the settings of the current call."""
 
 from __future__ import annotations
 
@@ -10,7 +10,10 @@ import json
 import os
 import re
 import shlex
+import shutil
+import sys
 from collections.abc import Iterable, Mapping
+from functools import cache
 from typing import Any, NamedTuple
 
 from ansible import constants, context
@@ -19,7 +22,9 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.parsing.splitter import parse_kv
 
 from ...module_utils.printable import limit_to
+from ..ansible_insides import options_of
 from ..inventory.internal_variables import COLLECTION
+from .call_environment import find_variables
 from .public_values import are_public_ssh_options, is_public_variable
 
 NAME = "atlasdb.timelock"
@@ -32,30 +37,14 @@ _OF_ONE_PLAYBOOK = (
 _PLAN_FILE = "timelock_plan_file"
 _HELD_TO_NO_PLAN = ("resume", "abort")
 """These playbooks only read addresses from a plan file. The others would find it stale, or write over it."""
-_ACCESS = {
-    "remote_user": ("--user", "DEFAULT_REMOTE_USER"),
-    "private_key_file": ("--private-key", "DEFAULT_PRIVATE_KEY_FILE"),
-    "connection": ("--connection", "DEFAULT_TRANSPORT"),
-    "ask_pass": ("--ask-pass", "DEFAULT_ASK_PASS"),
-    "connection_password_file": ("--connection-password-file", "CONNECTION_PASSWORD_FILE"),
-    "become": ("--become", "DEFAULT_BECOME"),
-    "become_method": ("--become-method", "DEFAULT_BECOME_METHOD"),
-    "become_user": ("--become-user", None),
-    "become_ask_pass": ("--ask-become-pass", "DEFAULT_BECOME_ASK_PASS"),
-    "become_password_file": ("--become-password-file", "BECOME_PASSWORD_FILE"),
-    "ask_vault_pass": ("--ask-vault-pass", "DEFAULT_ASK_VAULT_PASS"),
-    "vault_password_files": ("--vault-password-file", None),
-    "vault_ids": ("--vault-id", None),
-}
-"""The options for access to hosts and vaults, each with the setting for its default."""
+_OF_THIS_CALL = ("check", "diff", "verbosity", "step", "start_at_task", "flush_cache")
+"""The options that say how to go through one call, and not where it acts."""
+_REWRITTEN = ("inventory", "extra_vars", "subset", "tags", "skip_tags")
 _SSH = ("ssh_common_args", "ssh_extra_args", "scp_extra_args", "sftp_extra_args")
-_TUNING = {
-    **{key: (f"--{key.replace('_', '-')}", None) for key in _SSH},
-    "timeout": ("--timeout", None),
-    "forks": ("--forks", "DEFAULT_FORKS"),
-    "module_path": ("--module-path", None),
-}
-"""Like _ACCESS. These come last, so that playbook and service are near the beginning of a long line."""
+_TUNING = (*_SSH, "timeout", "forks", "module_path", "force_handlers")
+"""These options come last, so that playbook and service are near the beginning of a long line."""
+_SKIPS_EVERY_TASK = {"all", "untagged"}
+"""Only tags on an import let a run go on despite these, and the printed playbook has none."""
 _OF_THIS_PROCESS = re.compile(r"(^|@)/(dev/(fd/|stdin)|proc/)")
 """A file that ends with the call, such as a shell makes of ``<(pass show vault)``."""
 _BARE = re.compile(r"[\w@%+:,./-]+")
@@ -109,7 +98,8 @@ def options_to_add(called: Mapping[str, Any]) -> str:
 
     Their values may be secret, or cannot be written down.
     """
-    parts = (_options(called, {**_ACCESS, **_TUNING}), _extra_variables(called, (*_OF_ONE_PLAYBOOK, _PLAN_FILE)))
+    variables = _extra_variables(called, (*_OF_ONE_PLAYBOOK, _PLAN_FILE))
+    parts = (_inventories(called), *_options(called), variables, _environment(called))
     names = dict.fromkeys(name for part in parts for name in part.to_add)
     return f"{', '.join(names)} as before" if names else ""
 
@@ -123,43 +113,89 @@ def command_as_called(do: str, called: Mapping[str, Any]) -> str | None:
     if not found:
         return None
     name, options = found.groups()
-    words = ["ansible-playbook", *_inventories(called), *_options(called, _ACCESS).words]
-    words.append(_playbook(name, called.get("args") or ()))
+    playbook, (access, tuning) = _playbook(name, called.get("args") or ()), _options(called)
+    words = [_program("ansible-playbook"), *_inventories(called).words, *access.words, playbook]
     words += _extra_variables(called, _OF_ONE_PLAYBOOK + (() if name in _HELD_TO_NO_PLAN else (_PLAN_FILE,))).words
     if called.get("subset") and "--limit" not in options:
         options = f" {limit_to([called['subset']])}{options}"
-    return f"{shlex.join(words)}{options} {shlex.join(_options(called, _TUNING).words)}".rstrip()
+    last = shlex.join([*_tags(called), *tuning.words])
+    return " ".join([*_environment(called, playbook).words, shlex.join(words) + options, last]).rstrip()
 
 
 def command_on(host: str, command: str) -> str:
     """The command line that runs ``command`` on an inventory ``host``."""
     called = context.CLIARGS
-    options = _options(called, {**_ACCESS, **_TUNING}).words + _extra_variables(called, _OF_ONE_PLAYBOOK).words
-    return shlex.join(["ansible", *_inventories(called), *options, host, "-m", "ansible.builtin.raw", "-a", command])
+    parts = (_inventories(called), *_options({**called, "force_handlers": False}))
+    options = [word for part in (*parts, _extra_variables(called, _OF_ONE_PLAYBOOK)) for word in part.words]
+    words = [_program("ansible"), *options, host, "-m", "ansible.builtin.raw", "-a", command]
+    return " ".join([*_environment(called).words, shlex.join(words)])
 
 
-def _inventories(called: Mapping[str, Any]) -> list[str]:
-    named = list(called.get("inventory") or ())
-    is_implied = named == [str(path) for path in _configured("DEFAULT_HOST_LIST") or ()]
-    return [] if is_implied else [word for one in named for word in _with_value("-i", _short(one))]
+def _program(name: str) -> str:
+    """Return Ansible's program ``name``, with its folder if the call has passed over the one in PATH."""
+    folder, called = os.path.split(sys.argv[0])
+    if called != "ansible-playbook" or os.path.realpath(shutil.which(called) or "") == os.path.realpath(sys.argv[0]):
+        return name
+    return os.path.join(_short(folder), name)
 
 
-def _options(called: Mapping[str, Any], table: Mapping[str, tuple[str, str | None]]) -> _Options:
+def _environment(called: Mapping[str, Any], playbook: str = "") -> _Options:
+    """Return the assignments that precede a command for ``playbook``. They are quoted for a shell."""
+    folders = [os.path.dirname(path) for path in called.get("args") or () if os.path.isfile(path)]
+    if os.path.isfile(playbook):
+        folders = [folder for folder in folders if folder != os.path.dirname(playbook)]
     found = _Options([], [])
-    for key, (option, setting) in table.items():
-        given = called.get(key)
-        if not given or (setting and given == _configured(setting)):
+    for name, value, is_public in find_variables(folders):
+        if is_public and _can_be_repeated(value):
+            found.words.append(f"{name}={shlex.quote(value)}")
+        else:
+            found.to_add.append(name)
+    return found
+
+
+def _inventories(called: Mapping[str, Any]) -> _Options:
+    named = list(called.get("inventory") or ())
+    if named == list(constants.DEFAULT_HOST_LIST):
+        return _Options([], [])
+    words = [word for one in filter(_can_be_repeated, named) for word in _with_value("-i", _short(one))]
+    return _Options(words, [] if all(map(_can_be_repeated, named)) else ["-i"])
+
+
+def _tags(called: Mapping[str, Any]) -> list[str]:
+    """Return the options that select the same tasks of a hook, and the whole of a playbook that is not imported."""
+    selected, skipped = set(called.get("tags") or ()) - {"all"}, set(called.get("skip_tags") or ()) - _SKIPS_EVERY_TASK
+    words = ["--tags", ",".join(["all", *sorted(selected)])] if selected else []
+    return words + (_with_value("--skip-tags", ",".join(sorted(skipped))) if skipped else [])
+
+
+@cache
+def _read_parser() -> dict[str, tuple[str, object]]:
+    """Return the spelling and the default of each option of ansible-playbook. Defaults follow Ansible's settings."""
+    from ansible.cli.playbook import PlaybookCLI  # its import checks the terminal, and a run has imported it already
+
+    cli = PlaybookCLI(["ansible-playbook"])
+    cli.init_parser()
+    defaults = vars(cli.parser.parse_args(["playbook"]))
+    return {key: (option, defaults.get(key)) for key, option in options_of(cli.parser).items()}
+
+
+def _options(called: Mapping[str, Any]) -> tuple[_Options, _Options]:
+    """Return the options that differ from their defaults: those for access to hosts and vaults, and _TUNING."""
+    access, tuning = _Options([], []), _Options([], [])
+    for key, (option, default) in _read_parser().items():
+        given, found = called.get(key), tuning if key in _TUNING else access
+        if given is None or given == default or key in (*_OF_THIS_CALL, *_REWRITTEN):
             continue
         if key == "module_path":
             given = os.pathsep.join(given)
         for value in given if isinstance(given, (list, tuple)) else [given]:
-            if value is True:
-                found.words.append(option)
+            if isinstance(value, bool):
+                found.words.extend([option] if value else [])
             elif _can_be_repeated(str(value)) and (key not in _SSH or are_public_ssh_options(value)):
                 found.words.extend(_with_value(option, _short(str(value))))
             else:
                 found.to_add.append(option)
-    return found
+    return access, tuning
 
 
 def _with_value(option: str, value: str) -> list[str]:
@@ -203,12 +239,6 @@ def _variables_in(given: str) -> Mapping[str, Any] | None:
         return None
     is_whole = isinstance(variables, Mapping) and "_raw_params" not in variables and given[0] != "@"
     return variables if is_whole and all(str(name).isidentifier() for name in variables) else None
-
-
-def _configured(setting: str) -> Any:
-    """Ansible's ``setting``; None if it is from the environment, which may have been that of this call alone."""
-    _value, origin = constants.config.get_config_value_and_origin(setting)
-    return None if str(origin).startswith("env") else getattr(constants, setting)
 
 
 def _short(path: str) -> str:

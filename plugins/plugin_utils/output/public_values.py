@@ -6,11 +6,12 @@
 
 from __future__ import annotations
 
+import os
 import re
 import shlex
 from functools import cache
 
-from ...module_utils.masking import redact
+from ...module_utils.masking import is_secret, redact
 from ..inventory.internal_variables import COLLECTION, read_yaml
 
 _OF_ANSIBLE = re.compile(
@@ -22,6 +23,10 @@ _FREE_FORM = ("_command", "_options", "_password")
 """The ends of the names of the roles' variables that are no dictionary, and may hold a secret all the same."""
 _LOGIN_OR_QUERY = re.compile(r"://.*[@?]", re.DOTALL)
 _SWITCH = ("true", "false", "yes", "no")
+_NO_TEXT = ("bool", "boolean", "int", "integer", "float", "path", "pathlist", "pathspec", "tmppath")
+"""The types of Ansible's settings whose values are switches, numbers or files."""
+_NAMES = re.compile(r"(\w+://[\w.:-]+)?[\w@%+./~-]*(, ?[\w@%+./~-]+)*")
+"""Matches names, paths or a URL. A blank may begin an argument, and a colon a password."""
 _SSH_FREE_FORM = re.compile(r"(?:setenv|command)\b[\s=]*(.*)", re.IGNORECASE | re.DOTALL)
 _PLAIN_PROXY = re.compile(r"(ssh (.* )?-W ?\S+( -\S+( \S+)?)*( \S+)?|(ssh .* )?nc( -\w+( \S+)?)* %h %p)")
 """A ProxyCommand that only forwards: neither ssh nor nc takes a password as an argument."""
@@ -34,6 +39,20 @@ def is_public_variable(name: str, value: object) -> bool:
     if name in _public_options() or _OF_ANSIBLE.fullmatch(name):
         return _is_plain(value)
     return isinstance(value, (bool, str)) and str(value).lower() in _SWITCH and redact(f"{name}=x") == f"{name}=x"
+
+
+def is_public_setting(name: str, value: str, declared_type: str | None) -> bool:
+    """Whether the environment variable ``name`` holds no secret. It has no type if Ansible does not define it."""
+    if _LOGIN_OR_QUERY.search(value):
+        return False
+    is_file = (os.sep in value or name.endswith("_FILE")) and os.path.exists(value)
+    if declared_type in _NO_TEXT or is_file or (value.lower() in (*_SWITCH, "0", "1") and not is_secret(name)):
+        return True
+    if not declared_type or is_secret(name):
+        return False
+    if name.endswith("_ARGS"):
+        return are_public_ssh_options(value)
+    return bool(_NAMES.fullmatch(value))
 
 
 def are_public_ssh_options(options: str) -> bool:

@@ -100,7 +100,7 @@ def printed(run: Run, way_out: str = "resume") -> list[str]:
     """
     commands = run.commands or re.findall(r"(?m)^\S+: .*, type: (.*)$", run.output)
     commands = [one for one in commands if f"/{way_out}.yml " in one and "timelock_lost" not in one] or commands
-    return commands[:1] if commands and commands[0].startswith("ansible-playbook") else commands
+    return commands[:1] if commands and "ansible-playbook " in commands[0] else commands
 
 
 def all_serve(nodes: list[Node], seconds: float) -> bool:
@@ -140,7 +140,7 @@ def status_after(services: Fleet, run: Run, lost: str | None) -> Run:
     status = services.begin("status.yml")
     assert_true(services, status, lost)
     # status.yml cannot know of a run that the store has never heard of, nor of that run's forks.
-    own = [command.removesuffix(" --forks 2") for command in printed(run) if "/status.yml" not in command]
+    own = [command.replace("ANSIBLE_FORKS=2 ", "") for command in printed(run) if "/status.yml" not in command]
     assert not (own and printed(status)) or own == printed(status), run.tail + status.tail
     return status
 
@@ -152,7 +152,7 @@ def assert_two_commands_bring_all_up(services: Fleet, run: Run, draw: Draw) -> b
         commands = printed(run, draw.way_out)
         if not commands:
             break
-        if not commands[0].startswith("ansible-playbook"):
+        if "ansible-playbook " not in commands[0]:
             for command in commands:
                 subprocess.run(command, shell=True, check=True, stdin=subprocess.DEVNULL)
             break

@@ -8,7 +8,7 @@ from __future__ import annotations
 import logging
 
 from lab import by_hand
-from support.fleets.fleet import ACTIVE, INVALIDATED, STEPS, fleet, lab
+from support.fleets.fleet import ACTIVE, INVALIDATED, STEPS, fleet, lab, without_variables
 
 __all__ = ["lab"]
 
@@ -27,7 +27,8 @@ def test_two_services_move_to_timelock_whatever_happens_and_back(lab, tmp_path):
         plan = services.play("plan.yml")
         assert plan.ok, plan.tail
         command = f"ansible-playbook -i {services.inventory} playbooks/migrate.yml"
-        assert plan.said("Show what would be done")[-2:] == ["To migrate, type:", command]
+        purpose, printed = plan.said("Show what would be done")[-2:]
+        assert (purpose, without_variables(printed)) == ("To migrate, type:", command)
         assert services.look() == before
         services.load()
 

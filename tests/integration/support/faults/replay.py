@@ -83,7 +83,7 @@ def _compared(document: dict) -> dict:
 
 def _playbooks_in(text: str) -> list[str]:
     """Return the printed playbooks without their --limit, since the simulator's inventory has no group to name."""
-    commands = [re.sub(r"^ansible-playbook -i \S+ \S*/| --limit \S+", "", line) for line in _PRINTED.findall(text)]
+    commands = [re.sub(r"^.*\bansible-playbook -i \S+ \S*/| --limit \S+", "", line) for line in _PRINTED.findall(text)]
     return [command for command in commands if command.split()[0].endswith(".yml")]
 
 

@@ -85,6 +85,11 @@ def seconds_by(flag: Path, before: float, after: float) -> str:
     return f"{{{{ {after} if '{flag}' is file else {before} }}}}"
 
 
+def without_variables(command: str) -> str:
+    """A printed command without the assignments before it, which repeat the tests' own environment."""
+    return re.sub(r"^(\w+=('[^']*'|\S)* )+", "", command)
+
+
 class Run:
     """One ansible-playbook, begun; `folder` is its own, and empty."""
 
@@ -306,8 +311,10 @@ class Fleet:
 
     def type(self, command: str) -> Run:
         """Run a command as it was printed."""
-        _program, _option, _inventory, playbook, *arguments = shlex.split(command)
-        return self.play(Path(playbook).name, *arguments)
+        words = shlex.split(command)
+        program = words.index("ansible-playbook")
+        _option, _inventory, playbook, *arguments = words[program + 1 :]
+        return self.play(Path(playbook).name, *arguments, **dict(word.split("=", 1) for word in words[:program]))
 
     @contextlib.contextmanager
     def paused(self, moment: str, *arguments: str, playbook: str = "migrate.yml") -> Iterator[Run]:

@@ -57,6 +57,7 @@ USED = {
         "def set_host_variable(", "def clear_facts(",
     ],
     "ansible._internal._rpc_host": ["class LocalManager", "cls._shared_instance = ", "_server_ready.set()"],
+    "argparse": ["self._actions = "],
     "threading": ["self._args = args"],
 }  # fmt: skip
 """For each module, the pieces of its source on which ansible_insides.py rests."""

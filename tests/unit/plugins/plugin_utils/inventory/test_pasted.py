@@ -18,7 +18,8 @@ NAMES = ["n$(echo)", "n`echo`", "n$HOME", "a'b", 'a"b', "a;echo", "a\\b", "-x"]
 
 
 def arguments(command: str) -> list[str]:
-    """What the program would be given."""
+    """The program, and what it would be given."""
+    command = command[command.index("ansible-playbook " if "ansible-playbook " in command else "ansible ") :]
     said = subprocess.run(["/bin/sh", "-c", f"printf '%s\\n' {command}"], capture_output=True, text=True, check=True)
     return said.stdout.splitlines()
 

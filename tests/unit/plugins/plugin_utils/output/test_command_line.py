@@ -9,6 +9,7 @@ import functools
 import json
 import shlex
 import subprocess
+import sys
 
 import pytest
 from ansible import constants, context
@@ -19,6 +20,7 @@ from ansible.parsing.splitter import parse_kv
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.command_line import (
     called_playbook,
     command_as_called,
+    command_on,
     options_to_add,
     to_type,
     with_options_to_add,
@@ -67,8 +69,8 @@ def test_the_command_is_that_of_the_playbook_which_was_called(monkeypatch, tmp_p
     "options",
     [
         "",
-        "--user ops --private-key key --become --ask-become-pass --ask-vault-pass",
-        "--connection local --ask-pass --become-method su --become-user app --vault-password-file a --vault-id b@c",
+        "--private-key key --user ops --become --ask-become-pass --ask-vault-password",
+        "--connection local --ask-pass --become-method su --become-user app --vault-id b@c --vault-password-file a",
         "--connection-password-file a --become-password-file b",
     ],
 )
@@ -137,7 +139,7 @@ OPTIONS = st.fixed_dictionaries(
         **dict.fromkeys(("--user", "--private-key", "--become-user", "--vault-id", "--limit", "--inventory"), TEXT),
         **dict.fromkeys(("--vault-password-file", "--module-path", "--connection", "--become-method"), TEXT),
         **dict.fromkeys(("--forks", "--timeout"), st.integers(1, 99)),
-        **dict.fromkeys(("-b", "-K", "-k"), st.none()),
+        **dict.fromkeys(("-b", "-K", "-k", "--force-handlers"), st.none()),
         **dict.fromkeys(
             ("--ssh-common-args", "--ssh-extra-args", "--scp-extra-args", "--sftp-extra-args"),
             st.sampled_from(PUBLIC_SSH) | st.sampled_from(SECRET_SSH),
@@ -198,6 +200,7 @@ def test_a_shell_gives_ansible_the_options_of_the_call_again_but_for_secrets_whi
         (f"-e 'password=my {SECRET}'", "-e"),
         (f"-e '{{password:{SECRET}}}'", "-e"),
         ("-e @/dev/fd/63", "-e"),
+        ("-i /dev/fd/63", "-i"),
         ("--vault-password-file /dev/fd/63 -e pin=1234", "--vault-password-file, -e pin"),
     ],
 )
@@ -221,14 +224,79 @@ def test_a_migration_that_has_not_begun_is_held_to_the_plan_file_of_the_call(mon
     assert with_plan_file("reverse.yml") == "reverse.yml"
 
 
-def test_inventory_and_user_from_the_environment_are_written_out(monkeypatch):
-    monkeypatch.setattr(constants, "DEFAULT_HOST_LIST", ["prod.yml"])
-    monkeypatch.setattr(constants, "DEFAULT_REMOTE_USER", "ops")
-    called = {"inventory": ("prod.yml",), "remote_user": "ops"}
-    assert command_as_called("resume.yml", called) == "ansible-playbook atlasdb.timelock.resume"
-    monkeypatch.setenv("ANSIBLE_INVENTORY", "prod.yml")
-    monkeypatch.setenv("ANSIBLE_REMOTE_USER", "ops")
-    assert command_as_called("resume.yml", called) == "ansible-playbook -i prod.yml --user ops atlasdb.timelock.resume"
+def variables_in_new_shell(command: str) -> dict[str, str]:
+    """The environment that the command's program gets."""
+    assignments = command.partition("ansible-playbook ")[0]
+    shown = subprocess.run(["/bin/sh", "-c", f"{assignments}/usr/bin/env"], env={}, capture_output=True, check=True)
+    found = dict(line.split("=", 1) for line in shown.stdout.decode().splitlines())
+    return {name: value for name, value in found.items() if name not in ("PWD", "SHLVL", "_")}
+
+
+CHOOSING = {
+    "ANSIBLE_CONFIG": "my env/chosen.cfg", "KUBECONFIG": "a.conf:b.conf", "ANSIBLE_INVENTORY": "prod.yml,$more",
+    "ANSIBLE_VAULT_PASSWORD_FILE": "~/vault", "ANSIBLE_VAULT_IDENTITY_LIST": "prod@~/a, dev@prompt",
+    "ANSIBLE_COLLECTIONS_PATH": "a:b", "ANSIBLE_REMOTE_USER": "ops", "ANSIBLE_TASK_TIMEOUT": "10",
+    "ANSIBLE_ASK_VAULT_PASS": "True", "ANSIBLE_SSH_ARGS": "-F 'prod config'", "ANSIBLE_SUDO_USER": "app",
+    "ANSIBLE_REMOTE_TMP": "~/tmp",
+}  # fmt: skip
+SECRET_SETTINGS = {
+    "ANSIBLE_BECOME_PASS": SECRET, "ANSIBLE_PRIVATE_KEY": SECRET, "ANSIBLE_BECOME_EXE": f"sshpass -p {SECRET} sudo",
+    "ANSIBLE_CACHE_PLUGIN_CONNECTION": f"cache:6379:0:{SECRET}", "ANSIBLE_OF_A_SCRIPT": SECRET,
+    "ANSIBLE_SSH_COMMON_ARGS": SECRET_SSH[0], "ANSIBLE_BECOME_PASSWORD_FILE": "/dev/fd/63",
+}  # fmt: skip
+
+
+def test_a_new_shell_gets_the_variables_that_ansible_has_read_but_for_secrets_which_are_named(monkeypatch):
+    others = {"ANSIBLE_FORCE_COLOR": "1", "ANSIBLE_STDOUT_CALLBACK": "json", "EDITOR": "vi", "OTHER": "a"}
+    for name, value in {**CHOOSING, **SECRET_SETTINGS, **others}.items():
+        monkeypatch.setenv(name, value)
+    assert variables_in_new_shell(command_as_called("resume.yml", {})) == CHOOSING
+    assert options_to_add({}) == f"{', '.join(sorted(SECRET_SETTINGS))} as before"
+    assert "ANSIBLE_CONFIG='my env/chosen.cfg' " in command_on("jump", "true")
+
+
+def test_so_it_gets_those_that_an_inventory_plugin_or_a_path_in_the_configuration_has_read(monkeypatch, tmp_path):
+    (tmp_path / "ansible.cfg").write_text("[defaults]\ninventory = $HOME/${STAGE}/hosts\n# log_path = $OTHER\n")
+    monkeypatch.setattr(constants, "CONFIG_FILE", str(tmp_path / "ansible.cfg"))
+    options = {"profile": {"env": [{"name": "CLOUD_PROFILE"}]}, "token": {"env": [{"name": "CLOUD_TOKEN"}]}}
+    constants.config.initialize_plugin_configuration_definitions("inventory", "cloud", options)
+    for name in ("STAGE", "OTHER", "CLOUD_PROFILE", "CLOUD_TOKEN"):
+        monkeypatch.setenv(name, "prod")
+    assert variables_in_new_shell(command_as_called("resume.yml", {})) == {"CLOUD_PROFILE": "prod", "STAGE": "prod"}
+    assert options_to_add({}) == "CLOUD_TOKEN as before"
+
+
+def test_collections_and_plugins_beside_a_teams_playbook_are_found_without_that_playbook(monkeypatch, tmp_path):
+    for folder in ("team/collections", "team/filter_plugins", "team/roles", "installed"):
+        (tmp_path / folder).mkdir(parents=True)
+    (tmp_path / "team/site.yml").touch()
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(constants, "COLLECTIONS_PATHS", ["installed", "absent"])
+    monkeypatch.setattr(constants, "DEFAULT_FILTER_PLUGIN_PATH", [])
+    assert variables_in_new_shell(command_as_called("resume.yml", {"args": ("team/site.yml",)})) == {
+        "ANSIBLE_COLLECTIONS_PATH": "team/collections:installed",
+        "ANSIBLE_FILTER_PLUGINS": "team/filter_plugins",
+    }
+
+
+def test_a_program_that_is_not_the_one_in_the_path_is_named_with_its_folder(monkeypatch):
+    monkeypatch.setattr(sys, "argv", ["venv/bin/ansible-playbook"])
+    assert command_as_called("resume.yml", {}) == "venv/bin/ansible-playbook atlasdb.timelock.resume"
+
+
+@pytest.mark.parametrize(
+    ("options", "repeated"),
+    [
+        ("--check --diff -vv --step", ""),
+        ("--skip-tags slow --skip-tags page", " --skip-tags page,slow"),
+        ("--tags timelock,drain", " --tags all,drain,timelock"),
+        ("--tags all --skip-tags untagged", ""),
+    ],
+)
+def test_tags_select_the_same_tasks_of_a_hook_and_the_whole_of_the_printed_playbook(monkeypatch, options, repeated):
+    monkeypatch.setenv("ANSIBLE_RUN_TAGS", "timelock")
+    command = command_as_called("resume.yml", parsed([*options.split(), "site.yml"]))
+    assert command == f"ansible-playbook atlasdb.timelock.resume{repeated}"
 
 
 def test_lines_say_what_to_add_only_if_they_have_a_command(monkeypatch):
