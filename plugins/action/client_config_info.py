@@ -19,16 +19,19 @@ from ..module_utils.planning.node_reach import first_reach_request, reach_result
 from ..module_utils.printable import key_name
 from ..module_utils.proofs import stamp_now
 from ..module_utils.refusal import Refusal
+from ..module_utils.route import INTO_KUBERNETES
 from ..module_utils.run.operation import went_wrong
-from ..plugin_utils.actions.node_action import NodeAction
+from ..plugin_utils.actions.node_action import NodeAction, is_workload
 from ..plugin_utils.actions.preload import preload
 from ..plugin_utils.hooks.rendering import Rendering
 from ..plugin_utils.hooks.task_files import Findings, has_all_variables, runs_hooks, try_task_files
 from ..plugin_utils.inventory.options import refuse_options
+from ..plugin_utils.kubernetes_binding import begin_binding
 
 preload("filter.fleet")
 
 _MEND_HOOK = "Correct that task, or give the node what it needs."
+_AFTER_THE_PLAN = ("timelock_step", "timelock_to_read")
 
 
 def _absolute_files(timelock: dict | None) -> list:
@@ -58,6 +61,11 @@ def _require_login(new_login: object) -> None:
         raise Refusal("fence-login", found)
 
 
+def _is_first_look(task_vars: dict) -> bool:
+    """Whether a playbook reads the node for its plan, and neither in a step nor for its verdict."""
+    return "timelock_direction" in task_vars and not any(name in task_vars for name in _AFTER_THE_PLAN)
+
+
 class ActionModule(Rendering, NodeAction):
     """See the module's documentation."""
 
@@ -73,6 +81,8 @@ class ActionModule(Rendering, NodeAction):
                 hooks = try_task_files(task_vars, self._templar, self._task, self._loader)
         except Refusal as refusal:
             return refusal.result()
+        if _is_first_look(task_vars) and (is_workload(self._task.args) or task_vars.get(INTO_KUBERNETES)):
+            begin_binding(task_vars["hostvars"].raw_get("localhost").get("timelock_plan", {}).get("run_id", ""))
         hooked = bool(self._templar.template(task_vars.get("atlasdb_before_stop_tasks", "")))
         look = cast("NodeLook", {"taken": stamp_now(), **super().run(tmp, task_vars)})
         warnings = [*hooks.faults, *hooks.doubts]

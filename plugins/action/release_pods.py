@@ -10,8 +10,8 @@ from typing import Any
 
 from ansible.plugins.action import ActionBase
 
-from ..module_utils.operations.on_kubernetes import RELEASE_PODS, on_kubernetes
-from ..plugin_utils.actions.node_action import run_on_controller
+from ..module_utils.operations.on_kubernetes import RELEASE_PODS
+from ..plugin_utils.actions.node_action import call_workload
 
 
 class ActionModule(ActionBase):  # type: ignore[misc]
@@ -20,4 +20,4 @@ class ActionModule(ActionBase):  # type: ignore[misc]
     _supports_check_mode = True
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        return on_kubernetes(RELEASE_PODS, self._task.args, self._task.check_mode, run_on_controller)
+        return call_workload(RELEASE_PODS, self._task.args, self._task.check_mode)

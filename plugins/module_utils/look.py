@@ -287,6 +287,7 @@ class WorkloadInfo(TypedDict, total=False):
     starts_in_turn: bool  # Whether each pod waits for the one before it. [0.5.0]
     can_surge: bool  # Whether a rollout starts a second pod beside its only one. [0.5.0]
     autoscalers: dict[str, int]  # The highest number of replicas that each may ask for. [0.6.0]
+    uid: str  # What tells it from another workload of that name. [0.6.0]
 
 
 class Rendered(TypedDict, total=False):

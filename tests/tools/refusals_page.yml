@@ -503,7 +503,8 @@ The run and its lock:
     *Plan, prepare.* Something other than the bound has changed since the plan was made. Or the plan file holds no plan,
     or is [too large](inventory.md#sizes-of-files). Or a job of [a
     workflow](execution-environment.md#a-workflow-for-a-large-fleet) does not fit its plan. Or one `ansible-playbook`
-    names two playbooks that change services: call each by itself. Or `--start-at-task` skips the beginning of one.
+    names two playbooks that change services: call each by itself. Or `--start-at-task` skips the beginning of one. Or,
+    at any step, a workload or its cluster is [another one](kubernetes.md#a-run-keeps-its-cluster).
   operator-locked: |
     *Plan, prepare.* Another run holds the service, or TimeLock's servers. The message says who, where and since when.
     Or a command of another run still works on the node. With `timelock_release_lock`: the lock is not the named run's,

@@ -79,6 +79,7 @@ def look(workload: Workload) -> NodeInfo:
         "unreadable_files": [],
         "workload": {
             "name": workload.name,
+            "uid": workload.found["metadata"]["uid"],
             "replicas": workload.replicas_to_serve,
             "addresses": [pod.addresses for pod in live if pod.addresses],
             "proxies": sorted({one["name"] for pod in live for one in pod.containers}.intersection(_PROXIES)),

@@ -55,6 +55,8 @@ class Settings(NamedTuple):
     """The folder of the run's report."""
     host: str
     """Its name in the inventory."""
+    uid: str
+    """That of the workload which the run has planned; empty until it has read one."""
 
 
 @dataclass
@@ -146,6 +148,9 @@ class Workload:
         if self.name not in self.objects:
             raise self._deleted()
         self.found = self.objects[self.name]
+        if self.settings.uid not in ("", uid := self.found["metadata"]["uid"]):
+            found = f"{self.name} is not the one that this run has planned: its UID is {uid}, not {self.settings.uid}."
+            raise Refusal("plan-stale", found, "Find out who has replaced it. A new run takes it as it is then.")
         paths = [posixpath.normpath(path) for path in (self.settings.path, self.settings.runtime_path) if path]
         self.container = container_with(self.spec, paths[0], self.settings.container)
         possible = {path: keys_at(self.spec, self.container, path) for path in paths}

@@ -35,7 +35,7 @@ from ..run.operation import Result
 _TEXT, _SWITCH = {"type": "str", "default": ""}, {"type": "bool", "default": False}
 _SERVICE = {
     "unit": _TEXT, "context": _TEXT, "namespace": _TEXT, "container": _TEXT, "accept_unproven": _TEXT,
-    "host": _TEXT, "has_checker": _SWITCH, "fenced": _SWITCH, "may_try": _SWITCH,
+    "host": _TEXT, "uid": _TEXT, "has_checker": _SWITCH, "fenced": _SWITCH, "may_try": _SWITCH,
     "stop_timeout": {"type": "int", "default": 120},
     "start_timeout": {"type": "int", "default": 300},
     "watch_seconds": {"type": "int", "default": 5},

@@ -28,7 +28,10 @@ from urllib.parse import quote, urlencode
 from ...module_utils.kubernetes.cluster_names import Obstacle, PodName
 from ...module_utils.kubernetes.kubectl import Object
 from ...module_utils.printable import brief
+from ...module_utils.refusal import Refusal
+from ..kubernetes_binding import Context, bind_context, choose_kubeconfig
 from .forwarding import SILENCES, SILENT_SECONDS
+from .node_action import run_on_controller
 
 try:
     import websocket
@@ -57,11 +60,26 @@ class KubectlProxy:
     """That of a ``context``, which is kubectl's own if empty. It starts at its first use. Methods raise Obstacle."""
 
     def __init__(self, context: str) -> None:
-        self.kubectl = ["kubectl", *([f"--context={context}"] if context else [])]
+        self._context = context
         self._starting = threading.Lock()
         self._keeper: subprocess.Popen[bytes] | None = None
         self._path = ""
         self._is_closed = False
+
+    @property
+    def context(self) -> Context:
+        """The context to which the run is bound."""
+        try:
+            return bind_context(self._context, run_on_controller)
+        except Refusal as refusal:
+            raise Obstacle(refusal.found, refusal.do) from None
+
+    @property
+    def kubectl(self) -> tuple[str, ...]:
+        """The command, with the options that lead to that context."""
+        context = self.context
+        named = [f"--context={context.name}"] if context.name else []
+        return ("kubectl", *choose_kubeconfig(context, run_on_controller), *named)
 
     def close(self) -> None:
         with self._starting:
@@ -116,11 +134,12 @@ class KubectlProxy:
             raise ConnectionAbortedError("the task has ended")
         if not shutil.which("kubectl"):
             raise Obstacle("kubectl cannot be run on the controller.", "Install kubectl, in a folder of PATH.")
+        kubectl = self.kubectl
         is_short = len(os.fsencode(tempfile.gettempdir())) <= _LONGEST_FOLDER
         folder = tempfile.mkdtemp(prefix="atlasdb-timelock-", dir=None if is_short else "/tmp")
         self._path = os.path.join(folder, "api")
         self._keeper = keeper = subprocess.Popen(
-            ["sh", "-c", _KEEPER, "sh", folder, *self.kubectl, "proxy", f"--unix-socket={self._path}", *_OPTIONS],
+            ["sh", "-c", _KEEPER, "sh", folder, *kubectl, "proxy", f"--unix-socket={self._path}", *_OPTIONS],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, bufsize=0,
             env={**os.environ, "KUBERC": "off"}, start_new_session=True,
         )  # fmt: skip

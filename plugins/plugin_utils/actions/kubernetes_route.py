@@ -104,8 +104,10 @@ class KubernetesRoute(Route):
         return self._clusters.setdefault(context, _Cluster(api, ClusterNames(self._namespaces, api.list)))
 
     def _home(self) -> str | None:
-        namespace = self.viewpoint.namespace
-        return self._own_namespace(*self._cluster.api.kubectl) if namespace == "" else namespace
+        if self.viewpoint.namespace != "":
+            return self.viewpoint.namespace
+        api = self._cluster.api
+        return api.context.namespace or self._own_namespace(*api.kubectl)
 
     def _targets(self, host: str, port: int) -> list[Target]:
         try:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 import re
 import secrets
+import shlex
 import subprocess
 from collections.abc import Mapping
 
@@ -16,6 +17,7 @@ from ...module_utils.node.commands.program import Answer
 from ...module_utils.node.files.disk import FREE_SPACE
 from ...module_utils.refusal import Refusal
 from ...modules.node_call import NODE_MODULES
+from ..kubernetes_binding import bind_context, bind_workload, choose_kubeconfig, find_uid
 from ..supported_core import require_supported_core
 from .reconnecting import Reconnecting
 
@@ -33,9 +35,7 @@ class CallsNode(Reconnecting):
     def result_of(self, module: str, arguments: dict, task_vars: dict) -> dict:
         """The result of the collection's ``module`` on the host. For a workload the controller does that work."""
         if module in NODE_MODULES and is_workload(arguments):
-            from ...module_utils.operations.on_kubernetes import on_kubernetes  # no host pays for this
-
-            return on_kubernetes(module, arguments, self._task.check_mode, run_on_controller)
+            return call_workload(module, arguments, self._task.check_mode)
         result = self._execute_module(**call_of(module, arguments), task_vars=task_vars)
         printed = f"{result.get('module_stderr')} {result.get('module_stdout')}"
         if result.get("failed") and (full := _NO_ROOM_FOR_MODULE.search(printed)):
@@ -75,6 +75,31 @@ def is_workload(arguments: Mapping) -> bool:
     """Whether the ``arguments`` of a node's module are for a workload of Kubernetes."""
     service = arguments.get("service")
     return isinstance(service, Mapping) and service.get("manager") == "kubernetes"
+
+
+def call_workload(module: str, arguments: Mapping, check_mode: bool) -> dict:
+    """Return the result of a node's ``module`` for the workload to which the run is bound."""
+    from ...module_utils.operations.on_kubernetes import on_kubernetes  # no host pays for this
+
+    service = arguments["service"]
+    try:
+        context = bind_context(str(service.get("context") or ""), run_on_controller)
+    except Refusal as refusal:
+        return {**refusal.result(), "changed": False}
+
+    def run_kubectl(command: list[str], standard_input: str, seconds: float) -> Answer:
+        kubeconfig = choose_kubeconfig(context, run_on_controller)
+        return run_on_controller([command[0], *kubeconfig, *command[1:]], standard_input, seconds)
+
+    namespace = service.get("namespace") or context.namespace
+    key = f"{context.name}/{namespace}/{service.get('unit')}"
+    bound = {**service, "context": context.name, "namespace": namespace, "uid": find_uid(key)}
+    result = on_kubernetes(module, {**arguments, "service": bound}, check_mode, run_kubectl)
+    if "workload" in result:
+        bind_workload(key, result["workload"]["uid"])
+        if files := os.environ.get("KUBECONFIG"):
+            result["start_command"] = f"KUBECONFIG={shlex.quote(files)} {result['start_command']}"
+    return result
 
 
 def run_on_controller(command: list[str], standard_input: str, seconds: float) -> Answer:

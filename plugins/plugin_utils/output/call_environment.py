@@ -16,13 +16,14 @@ from ansible import constants
 from ansible.plugins import loader
 
 from ..inventory.internal_variables import COLLECTION
+from ..kubernetes_binding import VARIABLE, describe_contexts
 from .public_values import is_public_setting
 
 _FOR_THE_EYE = re.compile(r"CALLBACK|COLOR|COW|DIFF_|DISPLAY_|SHOW_|VERBOS|WARNING|EDITOR|PAGER|GALAXY|ENCRYPT|^_")
 """Matches the variables that change only what a run shows, or are for Ansible's other programs."""
 _OF_TAGS = ("TAGS_RUN", "TAGS_SKIP")
 """The command has these settings as options, since not every selection fits its playbook."""
-_NO_SETTINGS = {"ANSIBLE_CONFIG": "path", "KUBECONFIG": "pathspec"}
+_NO_SETTINGS = {"ANSIBLE_CONFIG": "path", "KUBECONFIG": "pathspec", VARIABLE: "pathspec"}
 _LOADED_AT_START = ("inventory", "vars", "cache")
 _LOADED_BY_TASKS = (
     (loader.shell_loader, "sh"), (loader.connection_loader, "ssh"), (loader.become_loader, "sudo"),
@@ -48,6 +49,8 @@ def find_variables(playbook_folders: Sequence[str]) -> list[Variable]:
     if "ANSIBLE_SSH_AGENT" in given:  # Ansible overwrites it with a socket that ends with the run
         given["ANSIBLE_SSH_AGENT"] = constants.SSH_AGENT
     given.update(_extend_paths(playbook_folders))
+    if contexts := describe_contexts():
+        given[VARIABLE] = contexts
     settings = constants.config.get_configuration_definitions()
     of_tags = _types_of({name: settings[name] for name in _OF_TAGS})
     given = {name: value for name, value in given.items() if name not in of_tags and not _FOR_THE_EYE.search(name)}

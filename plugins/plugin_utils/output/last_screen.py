@@ -13,12 +13,10 @@ writes the report. After SIGKILL it does neither, and the next ``status.yml`` wr
 from __future__ import annotations
 
 import contextlib
-import fcntl
 import json
 import mmap
 import os
 import sys
-import tempfile
 from collections.abc import Mapping
 
 from ansible import constants
@@ -33,21 +31,10 @@ from ...module_utils.report.outage import DONE
 from ...module_utils.report.outcome import left_down
 from ...module_utils.run import journal
 from ...module_utils.run.journal_line import Line
+from ..memory_files import open_in_memory, read_all
 from .command_line import called_playbook, to_type
 from .exit_hook import before_exit
 from .run_reports import write_from_journal
-
-
-def _file_in_memory() -> int:
-    """A file without a name, to which all forks of this process can append."""
-    if hasattr(os, "memfd_create"):
-        descriptor = os.memfd_create("journal")
-    else:
-        descriptor, path = tempfile.mkstemp()
-        os.unlink(path)
-    fcntl.fcntl(descriptor, fcntl.F_SETFL, os.O_APPEND)
-    return descriptor
-
 
 _IN_THE_MIDDLE = "The run has ended in the middle."
 _TO_SEE = "To see how the services are"
@@ -55,7 +42,7 @@ _SERVERS = "timelock_servers.yml"
 _WITHOUT_A_STATUS = (STATUS, _SERVERS, "awx_workflow.yml")
 """After these playbooks the services' status would tell nothing new."""
 _NOTE = mmap.mmap(-1, 1 << 16)
-_LINES = _file_in_memory()
+_LINES = open_in_memory()
 
 
 def note_line(path: str, playbook: str, line: Line) -> None:
@@ -90,7 +77,7 @@ def _remember(noted: Mapping[str, object]) -> None:
 def _say(was_interrupted: bool) -> None:
     noted = json.loads(_NOTE[: _NOTE.find(b"\0", 0)] or b"{}")
     if "journal" in noted:
-        written = journal.parse(os.pread(_LINES, os.fstat(_LINES).st_size, 0).splitlines())
+        written = journal.parse(read_all(_LINES).splitlines())
         lines = [line for line in written if line["run"] == noted["run"]]
         folder = os.path.dirname(os.path.expanduser(os.path.expandvars(noted["journal"])))
         headline, *rest = interruption_message(lines, noted["playbook"])

@@ -168,7 +168,7 @@ _TO_CONFIRM = (
 
 
 def _is_kubectl(command: str | None) -> bool:
-    return (command or "").startswith("kubectl ")
+    return (command or "").startswith(("kubectl ", "KUBECONFIG="))
 
 
 def instructions(status: Mapping[str, Any], after_failure: bool) -> list[Instruction]:

@@ -12,5 +12,5 @@ import pytest
 
 @pytest.fixture(autouse=True)
 def _new_shell(monkeypatch):
-    for name in [name for name in os.environ if name.startswith(("ANSIBLE_", "KUBECONFIG", "PYTHONPATH"))]:
+    for name in [name for name in os.environ if name.startswith(("ANSIBLE_", "KUBECONFIG", "TIMELOCK_", "PYTHONPATH"))]:
         monkeypatch.delenv(name)

@@ -1,0 +1,27 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Files that are only in memory: the workers of a run share them, and no end of the run leaves one behind."""
+
+from __future__ import annotations
+
+import fcntl
+import os
+import tempfile
+
+
+def open_in_memory() -> int:
+    """Open a file without a name, to which all forks of this process can append."""
+    if hasattr(os, "memfd_create"):
+        descriptor = os.memfd_create("atlasdb-timelock")
+    else:
+        descriptor, path = tempfile.mkstemp()
+        os.unlink(path)
+    fcntl.fcntl(descriptor, fcntl.F_SETFL, os.O_APPEND)
+    return descriptor
+
+
+def read_all(descriptor: int) -> bytes:
+    """Return all that the file has."""
+    return os.pread(descriptor, os.fstat(descriptor).st_size, 0)
