@@ -13,6 +13,7 @@ from ..module_utils.procedures.handover_step import ARGUMENT_SPEC, handover_step
 from ..module_utils.refusal import Refusal
 from ..plugin_utils.actions.operation_action import OperationAction
 from ..plugin_utils.actions.preload import preload
+from ..plugin_utils.output.call_secrets import hide_in_prose
 
 preload()
 
@@ -27,7 +28,7 @@ class ActionModule(OperationAction):
             if not isinstance(task_vars.get("timelock_settings"), dict):
                 do = "Give the option known, or run one of the collection's playbooks."
                 return Refusal("inventory-vars-invalid", "handover_step is called outside a handover.", do).result()
-            options = {**_of_the_role(task_vars), **options}
+            options = {**hide_in_prose(_of_the_role(task_vars)), **options}
         return handover_step(options, self.caller(task_vars))
 
 

@@ -28,6 +28,7 @@ from ansible.utils.vars import load_extra_vars
 from jinja2 import Undefined, UndefinedError
 
 from ..module_utils.look import NodeLook
+from ..module_utils.masking import MASK
 from ..module_utils.node.managers.by_name import has_pid_file
 from ..module_utils.node.managers.scripts import SLS_SCRIPT
 from ..module_utils.planning import waves
@@ -48,6 +49,7 @@ from ..module_utils.run import journal
 from ..module_utils.server import configuration
 from ..plugin_utils.inventory.options import refuse_options, unread
 from ..plugin_utils.inventory.task_variables import as_seen_here
+from ..plugin_utils.output.call_secrets import hide_in_prose
 from ..plugin_utils.output.command_line import (
     command_for,
     noting_options_to_add,
@@ -106,13 +108,18 @@ def base_urls(said, protocol):
 
 
 _HOST_AND_PORT = re.compile(r"(\[[0-9A-Fa-f:.]+\]|[\w.-]+):[0-9]+(/|\Z)")
+_LOGIN_OR_QUERY = re.compile(r"^.+(?=@)|(?<=[?#]).+", re.DOTALL)
 
 
 def _base_url(said, protocol):
-    """Add ``protocol`` to a bare host with a port. A host without either is ambiguous, and gets none."""
+    """Add ``protocol`` to a bare host with a port. A host without either is ambiguous, and gets none.
+
+    The plan refuses a URL with a login or a query, and its report has the URL. So these parts are masked.
+    """
     scheme, found, rest = said.strip().rstrip("/").partition("://")
     if found:
-        return f"{scheme.lower()}://{rest}"
+        return f"{scheme.lower()}://{_LOGIN_OR_QUERY.sub(MASK, rest)}"
+    scheme = _LOGIN_OR_QUERY.sub(MASK, scheme)
     return f"{protocol}://{scheme}" if _HOST_AND_PORT.match(scheme) else scheme
 
 
@@ -419,7 +426,7 @@ def _reading(plan: RunPlan, hostvars: Mapping) -> dict | None:
 def _voice(service: ServicePlan, hostvars):
     """The recorded outcome of a service, from its own play if it had one, else from the run's play."""
     played = hostvars[service.coordinator].get("timelock_played")
-    return verdict.recorded_results(service, hostvars) if played is None else played.get("voice", {})
+    return hide_in_prose(verdict.recorded_results(service, hostvars) if played is None else played.get("voice", {}))
 
 
 def fleet_status(plan: FleetPlan):

@@ -181,7 +181,12 @@ def secrets_in_environment(environment: Mapping[str, str]) -> set[str]:
 
 def hide_secrets(text: str, secrets: Iterable[str]) -> str:
     """``text`` without these ``secrets``, wherever they stand, and without what ``redact`` hides."""
+    return redact(hide_words(text, secrets))
+
+
+def hide_words(text: str, secrets: Iterable[str]) -> str:
+    """Return ``text`` without these ``secrets``, wherever they stand."""
     for secret in sorted(filter(None, secrets), key=len, reverse=True):
         pattern = re.escape(secret) if len(secret) >= _SHORT else rf"(?<![^\W_]){re.escape(secret)}(?![^\W_])"
         text = re.sub(pattern, MASK, text)
-    return redact(text)
+    return text

@@ -44,6 +44,7 @@ from ansible.playbook.task import Task
 from ansible.plugins.strategy import StrategyBase
 from ansible.release import __version__
 from ansible.utils import vars as unique_ids
+from ansible.utils.display import Display
 from ansible.vars.manager import VariableManager
 
 _Key = tuple[int, str]
@@ -171,6 +172,16 @@ def sleep_while_forks_are_busy() -> None:
         queue_task(strategy, *args, **kwargs)
 
     StrategyBase._queue_task = queue_when_free
+
+
+def display_through(edit: Callable[[str, str | None], str]) -> None:
+    """From now on each message that Ansible displays or logs goes through ``edit``, which is also given its colour."""
+    display = Display().display
+
+    def display_edited(msg: str, color: str | None = None, *args: Any, **kwargs: Any) -> None:
+        display(edit(msg, color) if isinstance(msg, str) else msg, color, *args, **kwargs)
+
+    Display().display = display_edited
 
 
 def compile_through(code_of: Callable[[str, Callable[[], CodeType]], CodeType]) -> None:

@@ -22,6 +22,7 @@ from ...module_utils.run.journal_line import Line, Who
 from ...module_utils.run.life_sign import Keeper
 from ...module_utils.run.operation import Result
 from ...module_utils.stores.record import Effect, LifeSign
+from ..output.call_secrets import hide_in_prose
 from ..output.last_screen import note_line
 
 _KEEPER = Keeper()
@@ -80,6 +81,7 @@ class TaskJournal:
         return result
 
     def _write(self, line: Line) -> None:
+        line = hide_in_prose(line)
         note_line(self.path, self.playbook, line)
         try:
             journal.append(self.path, line)

@@ -17,6 +17,7 @@ from ...module_utils.printable import printable
 from ...module_utils.refusal import Refusal
 from ...module_utils.route import INTO_KUBERNETES, Route, Viewpoint, using_route
 from ...module_utils.run.operation import Call, Caller, Result, attempt
+from ..output.call_secrets import hide_in_prose
 from ..supported_core import require_supported_core
 from .journalled import TaskJournal
 from .node_action import COLLECTION
@@ -49,6 +50,7 @@ class OperationAction(Reconnecting):
 
     def run(self, tmp=None, task_vars=None):
         result = super().run(tmp, task_vars)
+        self._task.args = hide_in_prose(self._task.args)
         try:
             result.update(self.perform(task_vars))
         finally:

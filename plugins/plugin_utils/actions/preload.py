@@ -19,6 +19,7 @@ from ansible import context
 from ansible.plugins.loader import filter_loader, test_loader
 
 from .. import ansible_insides as insides
+from ..output.call_secrets import hide_on_screen
 from .shared_code import SharedCode
 
 _PLUGINS = "ansible_collections.atlasdb.timelock.plugins"
@@ -33,6 +34,7 @@ def preload(*plugins: str) -> None:
         import_module(f"{_PLUGINS}.{plugin}")
     # From here on, a signal gives the run a last screen.
     import_module(f"{_PLUGINS}.plugin_utils.output.last_screen")
+    hide_on_screen()
     # One of Ansible, one of Jinja and one of ours: for each, Ansible loads all that are beside it.
     for name in ("default", "list", "atlasdb.timelock.server_urls"):
         filter_loader.get(name)

@@ -27,6 +27,8 @@ from ansible.errors import AnsibleConnectionFailure, AnsibleError
 from ansible.plugins.action import ActionBase
 from ansible.plugins.connection import ConnectionBase
 
+from ..output.call_secrets import note_secrets
+
 RETRIES = 3
 """As in Ansible, the pauses before them are 0, 1 and 3 s."""
 _LONGEST_PAUSE = 30
@@ -44,6 +46,7 @@ class Reconnecting(ActionBase):  # type: ignore[misc]
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         connection, variables = self._connection, task_vars or {}
+        note_secrets(connection, variables)
         # Reading the variables of localhost takes time, and matters only with a password.
         has_any = _has_password(connection) or _has_become_password(connection)
         retries, has_plan = 0, has_any and "timelock_plan" in variables["hostvars"]["localhost"]

@@ -12,7 +12,7 @@ import re
 import shlex
 import shutil
 import sys
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from functools import cache
 from typing import Any, NamedTuple
 
@@ -102,6 +102,15 @@ def options_to_add(called: Mapping[str, Any]) -> str:
     parts = (_inventories(called), *_options(called), variables, _environment(called))
     names = dict.fromkeys(name for part in parts for name in part.to_add)
     return f"{', '.join(names)} as before" if names else ""
+
+
+def find_withheld(called: Mapping[str, Any]) -> Iterator[tuple[str, object]]:
+    """Yield name and value of each extra variable and environment variable of a call that may be a secret."""
+    for given in called.get("extra_vars") or ():
+        if given and not given.startswith("@"):
+            variables = _variables_in(given) or {"": given}
+            yield from ((name, value) for name, value in variables.items() if not is_public_variable(name, value))
+    yield from ((name, value) for name, value, is_public in find_variables(()) if not is_public)
 
 
 def command_as_called(do: str, called: Mapping[str, Any]) -> str | None:

@@ -16,8 +16,10 @@ from ..inventory.internal_variables import COLLECTION, read_yaml
 
 _OF_ANSIBLE = re.compile(
     r"ansible_((ssh_)?(user|host|port|timeout|private_key_file|pipelining|retries|host_key_checking)"
-    r"|become(_method|_user|_exe)?|connection|python_interpreter|remote_tmp|shell_type)"
+    r"|become(_method|_user)?|connection|remote_tmp|shell_type)"
 )
+_PROGRAMS = ("ansible_become_exe", "ansible_python_interpreter")
+"""A shell reads these, so they may have arguments."""
 _SSH_OPTIONS = re.compile(r"ansible_(ssh|ssh_common|ssh_extra|scp_extra|sftp_extra)_args")
 _FREE_FORM = ("_command", "_options", "_password")
 """The ends of the names of the roles' variables that are no dictionary, and may hold a secret all the same."""
@@ -36,6 +38,8 @@ def is_public_variable(name: str, value: object) -> bool:
     """Whether ``value`` is no secret. A variable of the user's own may be one whatever its name, unless a switch."""
     if _SSH_OPTIONS.fullmatch(name):
         return isinstance(value, str) and are_public_ssh_options(value)
+    if name in _PROGRAMS:
+        return isinstance(value, str) and bool(_NAMES.fullmatch(value))
     if name in _public_options() or _OF_ANSIBLE.fullmatch(name):
         return _is_plain(value)
     return isinstance(value, (bool, str)) and str(value).lower() in _SWITCH and redact(f"{name}=x") == f"{name}=x"

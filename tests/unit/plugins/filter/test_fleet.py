@@ -35,6 +35,7 @@ def test_a_server_s_url_has_the_address_for_clients_and_not_the_one_that_ansible
         ("tl-1:8421, HTTPS://tl-2:8421,", ["http://tl-1:8421", "https://tl-2:8421"]),
         (["[fd00::3]:8421/api", "10.0.0.1:8421"], ["http://[fd00::3]:8421/api", "http://10.0.0.1:8421"]),
         (["tl-1", "tl-1/api", "ftp://tl-1:21"], ["tl-1", "tl-1/api", "ftp://tl-1:21"]),
+        (["https://a:b/c@tl-1?d", "a:b@tl-1:1"], ["https://********@tl-1?********", "********@tl-1:1"]),
         (None, []),
     ],
 )

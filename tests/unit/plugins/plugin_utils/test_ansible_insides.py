@@ -50,7 +50,9 @@ USED = {
         "def search_handlers_by_notification(self, notification: str, iterator",
     ],
     "ansible.plugins.strategy.linear": ["new_block.filter_tagged_tasks(", "iterator.cur_task += 1"],
-    "ansible.utils.display": ["self._final_q.send_display(", "self._final_q.send_prompt(", "seconds=seconds"],
+    "ansible.utils.display": [
+        "self._final_q.send_display(", "self._final_q.send_prompt(", "seconds=seconds", "self.display(msg, color=",
+    ],
     "ansible.utils.vars": ["random_int[0:4]"],
     "ansible.vars.manager": [
         "self._inventory = ", "_hosts_all", "_hosts=", "def set_host_facts(", "def set_nonpersistent_facts(",

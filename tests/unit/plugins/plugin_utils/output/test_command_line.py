@@ -127,6 +127,8 @@ SECRET_VARIABLES = st.fixed_dictionaries(
             ("x", "ansible_become_pass", "ansible_password", "timelock_server_keystore_password"), st.just(SECRET)
         ),
         "atlasdb_kvs_overrides": st.just({"user": SECRET}),
+        "ansible_become_exe": st.just(f"sshpass -p {SECRET} sudo"),
+        "ansible_python_interpreter": st.just(f"env PIN={SECRET} python3"),
         "atlasdb_start_command": st.just(f"start {SECRET}"),
         "atlasdb_health_url": st.sampled_from([f"http://a:{SECRET}@b/", f"http://b/?k={SECRET}"]),
         "timelock_server_urls": st.just([f"https://{SECRET}@b"]),
