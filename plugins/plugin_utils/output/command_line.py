@@ -172,8 +172,11 @@ def _inventories(called: Mapping[str, Any]) -> _Options:
 
 def _tags(called: Mapping[str, Any]) -> list[str]:
     """Return the options that select the same tasks of a hook, and the whole of a playbook that is not imported."""
-    selected, skipped = set(called.get("tags") or ()) - {"all"}, set(called.get("skip_tags") or ()) - _SKIPS_EVERY_TASK
-    words = ["--tags", ",".join(["all", *sorted(selected)])] if selected else []
+    selected, skipped = set(called.get("tags") or ["all"]), set(called.get("skip_tags") or ()) - _SKIPS_EVERY_TASK
+    if selected.isdisjoint(("all", "untagged")):
+        # The tasks have inherited a tag from the import. That has selected each, even one with the tag never.
+        selected = {"all", *selected} if "tagged" in selected else {"all", "never"}
+    words = _with_value("--tags", ",".join(sorted(selected))) if selected != {"all"} else []
     return words + (_with_value("--skip-tags", ",".join(sorted(skipped))) if skipped else [])
 
 

@@ -291,7 +291,9 @@ def test_a_program_that_is_not_the_one_in_the_path_is_named_with_its_folder(monk
     [
         ("--check --diff -vv --step", ""),
         ("--skip-tags slow --skip-tags page", " --skip-tags page,slow"),
-        ("--tags timelock,drain", " --tags all,drain,timelock"),
+        ("--tags timelock", " --tags all,never"),
+        ("--tags all,drain", " --tags all,drain"),
+        ("--tags untagged", " --tags untagged"),
         ("--tags all --skip-tags untagged", ""),
     ],
 )
