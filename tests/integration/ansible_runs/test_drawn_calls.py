@@ -1,0 +1,59 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""However a team calls a run, the command that it prints finishes that fleet in a new shell, and touches no other."""
+
+from __future__ import annotations
+
+import os
+import re
+import signal
+from collections import Counter
+
+import pytest
+
+from support.fleets.drawn_calls import HOOKS, PLAN, Call, Team
+from support.fleets.fleet import fleet, lab
+
+__all__ = ["lab"]
+
+FIRST = int(os.environ.get("FIRST_SEED", "0"))
+CALLS = [Call.draw(FIRST + number) for number in range(40)]
+IN_CI = [CALLS[number] for number in (0, 5, 6)]
+LONG = pytest.mark.long("draws")
+
+
+@pytest.fixture(scope="module")
+def staging(lab, tmp_path_factory):
+    with fleet(lab, tmp_path_factory.mktemp("staging"), 1, rate=1) as services:
+        yield services
+
+
+@pytest.mark.parametrize("call", [pytest.param(call, marks=() if call in IN_CI else LONG) for call in CALLS], ids=str)
+def test_the_printed_command_finishes_production_and_leaves_staging_alone(lab, staging, tmp_path, call):
+    with fleet(lab, tmp_path / "fleet", 1, rate=5) as production:
+        team = Team(tmp_path / "team", call, production, staging)
+        (other,) = staging.nodes
+        before = other.process(), other.config_path.read_bytes(), sorted(other.config_path.parent.iterdir())
+
+        run = team.begin()
+        if call.moment != PLAN:
+            run.wait_at(call.moment)
+            run.process.send_signal(signal.Signals[call.signal])
+        command = re.search(r"(?m)^To (go on|migrate), type:\n(.*)", run.wait().output)
+        assert command, run.tail
+        typed = team.type(command[2])
+
+        assert typed.ok, command[2] + typed.tail
+        production.await_more_timestamps(3)
+        production.assert_on_timelock()
+        assert [team.list_done(hook) for hook in HOOKS] == [call.hook_tasks] * 2, command[2]
+        assert (other.process(), other.config_path.read_bytes(), sorted(other.config_path.parent.iterdir())) == before
+
+
+def test_the_draws_have_each_way_more_than_once():
+    """With -s it prints the counts."""
+    for field in Call._fields[1:]:
+        counts = Counter(getattr(call, field) for call in CALLS)
+        print(f"{field}: {', '.join(f'{way} {count}' for way, count in sorted(counts.items()))}")
+        assert len(counts) > 1 and min(counts.values()) > 1
