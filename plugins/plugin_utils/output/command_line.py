@@ -12,7 +12,7 @@ import re
 import shlex
 import shutil
 import sys
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from functools import cache
 from typing import Any, NamedTuple
 
@@ -122,12 +122,12 @@ def command_as_called(do: str, called: Mapping[str, Any]) -> str | None:
     if not found:
         return None
     name, options = found.groups()
-    playbook, (access, tuning) = _playbook(name, called.get("args") or ()), _options(called)
+    playbook, (access, tuning) = _playbook(name, called), _options(called)
     words = [_program("ansible-playbook"), *_inventories(called).words, *access.words, playbook]
     words += _extra_variables(called, _OF_ONE_PLAYBOOK + (() if name in _HELD_TO_NO_PLAN else (_PLAN_FILE,))).words
     if called.get("subset") and "--limit" not in options:
         options = f" {limit_to([called['subset']])}{options}"
-    last = shlex.join([*_tags(called), *tuning.words])
+    last = shlex.join([*_tags(called, playbook), *tuning.words])
     return " ".join([*_environment(called, playbook).words, shlex.join(words) + options, last]).rstrip()
 
 
@@ -170,12 +170,18 @@ def _inventories(called: Mapping[str, Any]) -> _Options:
     return _Options(words, [] if all(map(_can_be_repeated, named)) else ["-i"])
 
 
-def _tags(called: Mapping[str, Any]) -> list[str]:
-    """Return the options that select the same tasks of a hook, and the whole of a playbook that is not imported."""
-    selected, skipped = set(called.get("tags") or ["all"]), set(called.get("skip_tags") or ()) - _SKIPS_EVERY_TASK
-    if selected.isdisjoint(("all", "untagged")):
+def _selects_an_import(called: Mapping[str, Any]) -> bool:
+    """Whether the call's tags leave out every task that has none, such as those of the collection's playbooks."""
+    return {"all", "untagged"}.isdisjoint(called.get("tags") or ["all"])
+
+
+def _tags(called: Mapping[str, Any], playbook: str) -> list[str]:
+    """Return the options that select the whole of ``playbook``, and the same tasks of a hook as the call."""
+    selected, skipped = set(called.get("tags") or ["all"]), set(called.get("skip_tags") or ())
+    if _selects_an_import(called) and playbook not in called["args"]:
         # The tasks have inherited a tag from the import. That has selected each, even one with the tag never.
         selected = {"all", *selected} if "tagged" in selected else {"all", "never"}
+    skipped -= _SKIPS_EVERY_TASK
     words = _with_value("--tags", ",".join(sorted(selected))) if selected != {"all"} else []
     return words + (_with_value("--skip-tags", ",".join(sorted(skipped))) if skipped else [])
 
@@ -261,10 +267,12 @@ def _short(path: str) -> str:
     return path if relative.startswith(("..", "~", "-")) else relative
 
 
-def _playbook(name: str, called: Iterable[str]) -> str:
+def _playbook(name: str, called: Mapping[str, Any]) -> str:
     """The path of playbook ``name`` beside the collection's playbook that was called, else its fully qualified name."""
-    for playbook in called:
+    for playbook in called.get("args") or ():
         beside = os.path.join(os.path.dirname(playbook), f"{name}.yml")
+        if _selects_an_import(called) and beside != playbook:
+            continue  # a playbook of the team's, in which these tags may select anything
         if (COLLECTION / "playbooks" / os.path.basename(playbook)).is_file() and os.path.isfile(beside):
             return beside
     return f"{NAME}.{name}"

@@ -303,6 +303,15 @@ def test_tags_select_the_same_tasks_of_a_hook_and_the_whole_of_the_printed_playb
     assert command == f"ansible-playbook atlasdb.timelock.resume{repeated}"
 
 
+def test_no_playbook_of_the_team_is_printed_with_other_tags_than_it_was_called_with(monkeypatch, tmp_path):
+    for name in ("migrate.yml", "resume.yml"):
+        (tmp_path / name).touch()
+    monkeypatch.chdir(tmp_path)
+    called = parsed(["migrate.yml", "--tags", "timelock"])
+    assert command_as_called("migrate.yml", called) == "ansible-playbook migrate.yml --tags timelock"
+    assert command_as_called("resume.yml", called) == "ansible-playbook atlasdb.timelock.resume --tags all,never"
+
+
 def test_lines_say_what_to_add_only_if_they_have_a_command(monkeypatch):
     monkeypatch.setattr(context, "CLIARGS", {"extra_vars": ("token=hunter2",)})
     assert with_options_to_add(["type: ansible-playbook x"])[1:] == ["To each command, add -e token as before."]
