@@ -23,6 +23,8 @@ _SHORTEST = 4
 """Hiding a shorter word would only garble the text."""
 _OF_ANSIBLE = ("ansible_", "ANSIBLE_")
 _OF_THE_ROLES = ("atlasdb_", "timelock_")
+_FREE_FORM = ("_command", "_options", "_headers")
+"""In any other variable of the roles, such as a store's address and login, a key or a URL says what is secret."""
 _URL = re.compile(r"://(?:(?P<login>\S*)@)?[^\s?]*(?:\?(?P<query>[^\s\"']+))?")
 _PIECE = re.compile(r"""[^\s"'\\=;|&()<>,`]+(?![^\s"'\\=;|&()<>,`]*=[^\s=])""")
 """Matches what stands between a shell's punctuation, unless it is the name in NAME=VALUE."""
@@ -44,8 +46,7 @@ def find_secret_words(name: str, value: object) -> dict[str, Secrecy]:
     is_teams = not name.startswith((*_OF_ANSIBLE, *_OF_THE_ROLES))
     found: dict[str, Secrecy] = {}
     for key, text in _flatten(name, value):
-        # Of a role's dictionary, such as a store's address and login, the keys say what is secret.
-        if is_teams or key == name or name.endswith("_headers"):
+        if not name.startswith(_OF_THE_ROLES) or name.endswith(_FREE_FORM):
             for word in _find_arguments(text, is_strict=name.startswith(_OF_ANSIBLE)):
                 found.setdefault(word, Secrecy.POSSIBLE if is_teams or _EVERYDAY.fullmatch(word) else Secrecy.SURE)
         whole = [text, *filterfalse(_EVERYDAY.fullmatch, _PIECE.findall(text))] if is_secret(key) else []
