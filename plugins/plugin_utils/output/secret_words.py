@@ -85,7 +85,7 @@ def _find_arguments(command: str, is_strict: bool) -> Iterator[str]:
     """Yield the words of a ``command`` but its options, paths and programs, and unless ``is_strict`` everyday words."""
     for words in (*_split_like_a_shell(command), _PIECE.findall(command)):
         for before, word in zip(["", *words], words):
-            if before in _BEFORE_A_PASSWORD and not word.startswith(("-", "%")):
+            if before in _BEFORE_A_PASSWORD and not word.startswith(("-", "%", "/")):
                 yield word
             elif word.startswith(_BEFORE_A_PASSWORD[:2]):
                 yield word[2:]

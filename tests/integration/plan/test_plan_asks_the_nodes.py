@@ -97,7 +97,8 @@ def test_a_node_that_was_switched_and_never_served_is_judged_by_the_file_that_it
 def test_a_file_that_the_services_checker_rejects_stops_no_node_on_the_way_there_or_back(lab, tmp_path):
     def rejected(playbook: str, checker: str) -> str:
         before, process = services.look_at(service), node.process()
-        run = services.play(playbook, "-e", json.dumps({"atlasdb_validate_command": checker}))
+        services.set(atlasdb_validate_command=checker)
+        run = services.play(playbook)
         assert not run.ok and "config-invalid" in run.codes and "stop" not in run.begun(), run.tail
         assert (services.look_at(service), node.process()) == (before, process)
         return "\n".join(run.verdict)

@@ -36,7 +36,7 @@ def test_a_password_is_found_wherever_it_stands_in_a_value(name, value, repeated
 @pytest.mark.parametrize(
     ("name", "value"),
     [
-        ("atlasdb_start_command", "/opt/orders/bin/init.sh start --wait 60"),
+        ("atlasdb_start_command", "/opt/orders/bin/init.sh start --wait 60 -p /run/orders.pid"),
         ("atlasdb_kvs_overrides", {"host": "db1.example.org", "port": 5432}),
         ("ansible_become_flags", "-H -S -n"),
         ("timelock_accept_unproven", "Checked by Alice in INC-1234"),
