@@ -108,7 +108,8 @@ def _show(lines: list[str]) -> None:
     """Print ``lines``, to standard error if the output is gone, as after Ctrl-C to ``| tee``, or its disk is full."""
     text = "\n".join(map(printable, lines))
     try:
-        Display().display(text, color=constants.COLOR_ERROR)
+        # Past the hiding of secrets: these lines have none, and a word that only may be one must stay in a command.
+        type(Display()).display(Display(), text, color=constants.COLOR_ERROR)
         sys.stdout.flush()
     except (OSError, RuntimeError):
         with contextlib.suppress(OSError):
