@@ -19,7 +19,7 @@ __all__ = ["lab"]
 
 FIRST = int(os.environ.get("FIRST_SEED", "0"))
 CALLS = [Call.draw(FIRST + number) for number in range(40)]
-IN_CI = [CALLS[number] for number in (0, 5, 6)]
+IN_CI = [CALLS[number] for number in (5, 6, 11)]
 LONG = pytest.mark.long("draws")
 
 

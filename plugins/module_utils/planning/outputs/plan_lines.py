@@ -62,8 +62,9 @@ def plan_lines(
             f"Warning: certificates are not verified of {', '.join(unverified)} (timelock_validate_certs, and"
             " validate_certs of a store): whoever answers there is believed."
         )
-    if not (is_applied or plan["refused"]) and any(service.todo == MIGRATE for service in services.values()):
-        lines += to_type("migrate.yml", "To migrate")
+    task_files = {service.task_file_options for service in services.values() if service.todo == MIGRATE}
+    if not (is_applied or plan["refused"]) and task_files:
+        lines += to_type(f"migrate.yml{task_files.pop() if len(task_files) == 1 else ''}", "To migrate")
     if with_diff:
         lines += plan["diff_lines"]
     if plan["left_out"]:

@@ -70,7 +70,7 @@ class Call(NamedTuple):
             seed, "imported" if is_imported else "bare", choose(ways), choose(ways),
             choose((VARIABLE, FILE, BESIDE, BESIDE) if is_imported else (VARIABLE, FILE)),
             choose((NONE, *ways)) if is_imported else NONE, choose((NONE, *ways)),
-            choose((NONE, INVENTORY, INVENTORY, OPTION)), moment,
+            choose((NONE, INVENTORY, IMPORT if is_imported else INVENTORY, OPTION)), moment,
             NONE if moment == PLAN else choose((signal.SIGINT, signal.SIGTERM, signal.SIGHUP)).name,
         )  # fmt: skip
 
@@ -105,7 +105,8 @@ class Team:
         self._playbook = f"atlasdb.timelock.{'plan' if call.moment == PLAN else 'migrate'}"
         if call.playbook == "imported":
             motd = {"hosts": "all", "gather_facts": False, "tasks": [{"debug": {}, "tags": "motd"}]}
-            site = [motd, {"import_playbook": self._playbook, "tags": ["timelock"]}]
+            own = hooks if call.hook == IMPORT else {}
+            site = [motd, {"import_playbook": self._playbook, "tags": ["timelock"], "vars": own}]
             (folder / "site.yml").write_text(yaml.safe_dump(site))
             self._playbook = "site.yml"
 
