@@ -29,7 +29,7 @@ from .secret_words import Secrecy, find_secret_words
 _PROSE = (
     "msg", "found", "error", "failed", "detail", "cause", "line", "evidence", "warnings", "hook_warnings",
     "module_stdout", "module_stderr", "manager_state", "why_not_startable", "start_command", "stop_command",
-    "accept_unproven", "unchecked",
+    "hook_faults", "accept_unproven", "unchecked",
 )  # fmt: skip
 """The keys of a result whose text may come from another program, or from the call. Any other value stays as it is."""
 _OF_SSH = ("ssh_args", "ssh_common_args", "ssh_extra_args", "scp_extra_args", "sftp_extra_args")
