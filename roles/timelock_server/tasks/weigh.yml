@@ -6,11 +6,16 @@
   ansible.builtin.fail:
     msg: "{{ timelock_server_hindrance }}"
   vars:
-    timelock_server_playing: "{{ groups['timelock_servers'] | default([]) | select('in', ansible_play_hosts_all) }}"
-    timelock_server_dropped: "{{ timelock_server_playing | reject('in', ansible_play_hosts) }}"
+    timelock_server_group: "{{ groups['timelock_servers'] | default([]) }}"
+    # The next task says why a server has failed in this playbook.
+    timelock_server_dropped: >-
+      {{ timelock_server_group | select('in', ansible_play_hosts_all) | reject('in', ansible_play_hosts)
+         | map('extract', hostvars) | rejectattr('timelock_server_look', 'defined')
+         | map(attribute='inventory_hostname') | list }}
     timelock_server_hindrance: >-
       {{ (timelock_server_dropped | atlasdb.timelock.failed_before).msg if timelock_server_dropped
-         else timelock_server_playing | atlasdb.timelock.selection_refusal(hostvars, 'timelock_server_look') }}
+         else timelock_server_group | select('in', ansible_play_hosts) | list
+           | atlasdb.timelock.selection_refusal(hostvars, 'timelock_server_look') }}
   run_once: true
   when: timelock_server_hindrance is truthy
 
