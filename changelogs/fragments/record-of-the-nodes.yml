@@ -8,7 +8,8 @@ security_fixes:
     (``second-timestamp-service``).
   - resume - a rollback could give its only reachable node a file without a leader block, beside nodes that came back.
   - reverse - gave several nodes their embedded files although those had no leader block, if a service of one node had
-    grown on TimeLock. That is now refused (``reverse-multi-node``).
+    grown on TimeLock. That is now refused (``reverse-multi-node``), and ``status`` has no second such node
+    started.
   - All playbooks - repeating a command could cure the refusal of a TimeLock that was a few timestamps behind.
 minor_changes:
   - timelock role - ``timelock_confirmed_down`` names nodes that are down, and that no run can prove so.

@@ -190,6 +190,11 @@ class Service:
         """The names of the nodes whose embedded file has no leader block. Each is a timestamp service of its own."""
         return [node.name for node in self.read if node.config.get("leaderless")]
 
+    @property
+    def has_rival_nodes(self) -> bool:
+        """Whether its nodes must not all run embedded: there are several, and one has no leader block."""
+        return self.live and bool(self.leaderless) and len(self.nodes) > 1
+
     @cached_property
     def read(self) -> list[Node]:
         """The nodes whose configuration was read."""

@@ -83,7 +83,7 @@ def next_command(service: Service, plan: ServicePlan, found: Sequence[Refusal | 
     starts_no_more = waits_for_node or (not refusals and (wanted.choice.puts_back or wanted.choice.rehearsal))
     left = _left_stopped(service) if starts_no_more else []
     by_hand = [node.name for node in left if refusals or not node.is_put_back_to_run]
-    if stopped := _only_stopped(service, refusals) or by_hand:
+    if (stopped := _only_stopped(service, refusals) or by_hand) and not service.has_rival_nodes:
         return Next(start=stopped)
     others = _fallbacks(service, wanted, is_stuck=bool(refusals) or service.is_down)
     otherwise = accepted(call for call in others if call and call.choice != wanted.choice)

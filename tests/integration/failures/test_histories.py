@@ -163,6 +163,16 @@ def test_a_single_node_that_has_got_a_second_one_on_timelock_is_rolled_back_alon
     assert serving(simulation) == {ONE: None}
 
 
+def test_status_does_not_have_a_second_node_without_a_leader_block_started():
+    simulation = Simulation(History((), nodes=1))
+    simulation.replay([
+        MIGRATE, Event("add"), Event("die_and_drop", ONE), Command(f"reverse.yml -e timelock_confirmed_down={ONE}"),
+        Event("come_back", ONE), Event("list_again", ONE), Event("give_right_file", ONE), Command("status.yml"),
+    ])  # fmt: skip
+    assert "Do not start it beside another node" in simulation.screen.text
+    assert not [offer for offer in simulation.screen.offers if not offer.is_a_run]
+
+
 def test_abort_finishes_a_rename_of_which_a_failover_and_a_lost_node_hide_how_far_it_came():
     simulation = after(
         MIGRATE, killed(RENAME, "rename_read"), Event("fail_over"), Event("accept_failover"), Event("die", TWO),

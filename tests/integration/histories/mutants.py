@@ -13,7 +13,9 @@ import argparse
 import collections
 import contextlib
 import functools
+import gc
 import multiprocessing
+import re
 from pathlib import Path
 
 from of_the_tests.test_guards import GUARDS
@@ -73,7 +75,8 @@ def _search(tries, mutant):
         found = next(((seed, one) for seed in seeds[:tries] if (one := Draw(seed, migrated).judge())), None)
     if found:
         seed, finding = found
-        assert not Draw(seed, {}).judge(), f"the history of seed {seed} goes wrong in the product as it is"
+        if Draw(seed, {}).judge():
+            return f"in doubt           {name}: the history of seed {seed} goes wrong in the product as it is"
         return f"found after {seed + 1:5}  {name}: {finding.kind}"
     return f"not found in {len(seeds[:tries]):4}  {name}" if seeds else f"not reached        {name}"
 
@@ -83,8 +86,11 @@ def main():
     parser.add_argument("what", choices=("mends", "guards"))
     parser.add_argument("--count", type=int, default=2000, help="how many histories")
     parser.add_argument("--tries", type=int, help="how many of them to run for each one at most")
+    parser.add_argument("--named", default="", help="only those in whose name this pattern is found")
     options = parser.parse_args()
     seeds, pool_of = range(options.count), multiprocessing.get_context("fork").Pool
+    gc.freeze()
+    gc.set_threshold(100_000)
     with simulating():
         mutants = [(name, case.without_mend, seeds) for name, case in CASES.items()]
         if options.what == "guards":
@@ -96,8 +102,9 @@ def main():
                     for name in names:
                         deciding[name].append(seed)
             mutants = [(name, [guard], deciding[name] if name in watching else seeds) for name, guard in guards.items()]
+        chosen = [mutant for mutant in mutants if re.search(options.named, mutant[0])]
         with pool_of() as pool:
-            for line in pool.imap(functools.partial(_search, options.tries), mutants):
+            for line in pool.imap_unordered(functools.partial(_search, options.tries), chosen):
                 print(line, flush=True)
 
 

@@ -173,6 +173,8 @@ def _down(service: Service, node: Node, found: str, sound: bool, do: str) -> lis
         return []
     if not sound:
         return [Refusal(DOWN, found, _NOT_YET)]
+    if service.has_rival_nodes and not node.running:
+        return [Refusal(DOWN, found, _NOT_BESIDE_ANOTHER)]
     old, do = node.mode in EMBEDDED_MODES and service.invalidated, _READY_IT if node.workload else do
     return [Refusal(DOWN, found, _TAKE_IT_TO_TIMELOCK if old else do)]
 
@@ -188,6 +190,10 @@ _HEAL_IT = (
 )
 _READY_IT = "See that the workload has its replicas, and that all are ready."
 _WHICH_PORTS = "Set atlasdb_service_ports to the ports on which the service listens, or leave it out."
+_NOT_BESIDE_ANOTHER = (
+    "Do not start it beside another node: without a leader block each issues timestamps of its own. Keep one node in"
+    " the service's group, or migrate with those that are down in timelock_confirmed_down."
+)
 _NOT_YET = "Do not start it yet. Fix the other refusals first: with a wrong store it could issue old timestamps again."
 _TAKE_IT_TO_TIMELOCK = (
     "It has its old configuration, and the store is invalidated: stop it if it runs, and do not start it."
