@@ -610,7 +610,11 @@ GUARDS = {
         "planning/checks/unlisted_nodes.py", "if elsewhere:", f"{PLAN}/test_nodes_on_record.py", "if False:",
     ),
     "a_rename_that_was_opened_is_renamed_back": Guard(
-        "planning/ways_out.py", "service.may_be_renamed", f"{PLAN}/test_nodes_on_record.py", "service.renamed",
+        "planning/ways_out.py", "if service.is_forwarded", f"{PLAN}/test_nodes_on_record.py", "if service.renamed",
+    ),
+    "a_rename_that_may_have_been_opened_is_not_put_back": Guard(
+        "planning/ways_out.py", "puts_back=not service.may_be_renamed", f"{PLAN}/test_nodes_on_record.py",
+        "puts_back=True",
     ),
     "a_node_that_runs_is_not_confirmed_down": Guard(
         "planning/confirmation.py", "node.running or node.serves_unseen", f"{PLAN}/test_confirmation.py",

@@ -71,6 +71,13 @@ def test_a_rename_is_renamed_back_though_the_only_node_that_had_the_new_namespac
     assert (back["todo"], back["renamed_from"], back["namespace"]) == ("rename", "shop", "orders"), back["refusals"]
 
 
+def test_abort_finishes_a_rename_if_neither_record_nor_nodes_show_how_far_it_has_come():
+    asked = {"way_out": "abort", "told": {"confirmed_down": NAMES[2:]}, "fresh": {"orders": 2_000_900, "shop": 3}}
+    planned = plan("held timelock", {**RENAMING, "numbers": MIGRATED["numbers"]}, **asked)
+    assert (planned["todo"], planned["renamed_from"], planned["namespace"]) == ("rename", "orders", "shop")
+    assert "nothing shows how far its rename had come" in " ".join(planned["notes"])
+
+
 def test_a_resume_keeps_a_dropped_node_on_record_so_that_an_abort_stays_refused():
     record = noted(ORDERS, ORDERS, ORDERS, open=ORDERS)
     resumed = plan("held", record, way_out="resume")
