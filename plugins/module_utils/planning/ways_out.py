@@ -181,7 +181,7 @@ def note_on_choice(way_out: str, service: Service, choice: Choice | None) -> lis
     if way_out == ABORT and choice.direction == service.record.began == REVERSE and not choice.puts_back:
         return ["its rollback cannot be undone, and is finished: migrate.yml takes it to TimeLock afterwards"]
     if way_out == ABORT and service.may_be_renamed and not service.is_forwarded:
-        return ["nothing shows how far its rename had come, so that is finished: rename_namespace.yml renames it back"]
+        return ["nothing shows how far its rename had come, so that is finished. It can be renamed back afterwards"]
     if way_out == ABORT and takes_nodes_along(service):
         return ["it was on TimeLock before its unfinished run, so that run is finished: reverse.yml rolls it back"]
     return []

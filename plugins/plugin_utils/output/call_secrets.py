@@ -59,7 +59,7 @@ def note_secrets(connection: ConnectionBase, variables: Mapping[str, Any]) -> No
         # A word that the run prints anyway cannot be hidden, and its commands must stay whole.
         groups = variables.get("groups", {})
         names = [*groups, *groups.get("all", ()), variables.get("atlasdb_service_name"), os.getcwd()]
-        public = " ".join(map(str, [*names, command_for("resume.yml abort status migrate")]))
+        public = " ".join(map(str, [*names, command_for("resume.yml"), "abort status migrate"]))
         new.update((word, Secrecy.PUBLIC) for word in list(new) if hide_words(public, [word]) != public)
         os.write(_NOTES, json.dumps(new).encode() + b"\n")
 

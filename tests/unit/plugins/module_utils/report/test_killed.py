@@ -49,7 +49,8 @@ def test_it_says_in_which_step_the_run_ended_and_which_nodes_are_down(tmp_path, 
     assert (end["outcome"], end["failure"]["step"], end["left"]) == (outcome, step, left)
     assert (report["ended"], report["by"]["user"], report["playbook"]) == (ended, "alice@ops-1", "migrate.yml")
     commands = [end["command"], end["other_command"]["command"]]
-    assert [command.split()[1] for command in commands] == ["atlasdb.timelock.resume", "atlasdb.timelock.abort"]
+    playbooks = [command.partition("ansible-playbook ")[2].split()[0] for command in commands]
+    assert playbooks == ["atlasdb.timelock.resume", "atlasdb.timelock.abort"]
     assert all(said in page.read_text(encoding="utf-8") for said in (left, *commands))
     assert write_killed_runs_reports(str(tmp_path)) == []
 
