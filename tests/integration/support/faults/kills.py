@@ -182,7 +182,8 @@ def unlisted_effects() -> list[str]:
 def _is_known(module: str, task: dict) -> bool:
     if module.startswith(COLLECTION):
         return module.removeprefix(COLLECTION) in (*EFFECTS, *LOOKS, *ON_THE_CONTROLLER, *WITHOUT_A_RUN, STEP)
-    harmless = module.removeprefix("ansible.builtin.") in HARMLESS
+    # The handlers are those of a hook, which is the team's own.
+    harmless = module.removeprefix("ansible.builtin.") in HARMLESS or task[module] == "flush_handlers"
     return harmless or task.get("delegate_to") == "localhost" or task.get("changed_when") is False
 
 
