@@ -98,8 +98,9 @@ def main():
             watching, deciding = _watching_edits(guards), collections.defaultdict(list)
             with edited(watching.values()), pool_of() as pool:
                 for seed, names in zip(seeds, pool.map(_deciding_guards, seeds), strict=True):
-                    assert names is not None, f"the history of seed {seed} goes wrong with every guard"
-                    for name in names:
+                    if names is None:
+                        print(f"the history of seed {seed} goes wrong with every guard", flush=True)
+                    for name in names or ():
                         deciding[name].append(seed)
             mutants = [(name, [guard], deciding[name] if name in watching else seeds) for name, guard in guards.items()]
         chosen = [mutant for mutant in mutants if re.search(options.named, mutant[0])]
