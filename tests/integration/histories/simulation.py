@@ -85,6 +85,7 @@ class Simulation:
         shown, was_typed = self.screen if self._is_as_shown else Screen(), self._typed == text
         world, before = self.world, self._snapshot()
         serving = [(host, host.client) for host in world.listed if world.serves(host) and not faults.kept_file(host)]
+        is_sound = self._is_sound()
         world.pass_time(20)
         world.failed_starts.clear()
         for host in self._confirmed_in(text):
@@ -102,6 +103,9 @@ class Simulation:
         check_words(self.screen, world, was_touched=before != self._snapshot())
         if self.screen.refused and any(offer.command == text and not offer.needs_a_fix for offer in shown.offers):
             raise Violation(f"a printed command is refused: {self.screen.refused[0]}")
+        cause = re.search(r"Cause \((.*?)\)", self.screen.text)
+        if cause and is_sound and not (self.screen.refused or self.history.entries[-1].events):
+            raise Violation(f"a run that its plan has accepted fails without any fault: {cause[1]}")
         ended = re.match(r"orders: (started|put back)\b", self.screen.text)
         if (
             ended
@@ -112,6 +116,13 @@ class Simulation:
             raise Violation(f"a node that served was restarted, though the service was only {ended[1]}")
         if was_typed and shown.refused and not self.screen.refused:
             raise Violation(f"a refusal is cured by repeating the command: {shown.refused[0]}")
+
+    def _is_sound(self):
+        """Return whether every node serves and is as a run has left it, and no other client or call is about."""
+        world = self.world
+        are_up = all(host.is_listed and host.is_reachable and world.serves(host) for host in world.hosts)
+        has_fault = any(host.defect or host.has_full_disk or host.is_in_doubt for host in world.hosts)
+        return are_up and not (has_fault or world.stray.client or world.late)
 
     def _snapshot(self):
         world = self.world
