@@ -20,7 +20,7 @@ class Part(NamedTuple):
 
 PARTS = {
     "faults": Part("rarer faults and refusals of each procedure, on PostgreSQL", 50),
-    "draws": Part("drawn faults that the simulator lacks, and its histories", 59, is_dealt_singly=True),
+    "draws": Part("drawn faults that the simulator lacks, its histories, and drawn calls", 74, is_dealt_singly=True),
     "kills": Part("a run killed at each effect of each procedure", 39, is_dealt_singly=True),
     "cassandra": Part("the procedures on Cassandra, its clusters and its other versions", 21),
     "hosts": Part("every service manager, faults of booted hosts, TimeLock's servers", 51),
