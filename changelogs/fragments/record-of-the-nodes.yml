@@ -4,7 +4,7 @@ security_fixes:
     it returned. The record now keeps every node.
   - abort - put a rename back although a node that was gone had served on the new namespace. It now renames back.
   - rename_namespace, reverse - the held file allowed a release by hand that could make timestamps go back.
-  - migrate, rehearse, abort - nodes were put back beside a second timestamp service. They now stay held
+  - migrate, rehearse, resume, abort - nodes were started beside a second timestamp service. They now stay down
     (``second-timestamp-service``).
   - resume - a rollback could give its only reachable node a file without a leader block, beside nodes that came back.
   - reverse - gave several nodes their embedded files although those had no leader block, if a service of one node had

@@ -163,6 +163,15 @@ def test_a_single_node_that_has_got_a_second_one_on_timelock_is_rolled_back_alon
     assert serving(simulation) == {ONE: None}
 
 
+def test_a_rollback_that_lacks_a_node_starts_no_other_beside_a_second_timestamp_service():
+    simulation = after(
+        MIGRATE, killed("reverse.yml", "reverse_start_first"), Event("start_stray"), Event("die", ONE), RESUME
+    )
+    assert "second-timestamp-service" in simulation.screen.refused
+    simulation.replay([Event("stop_stray"), RESUME])
+    assert serving(simulation) == dict.fromkeys((TWO, THREE))
+
+
 def test_status_does_not_have_a_second_node_without_a_leader_block_started():
     simulation = Simulation(History((), nodes=1))
     simulation.replay([

@@ -66,7 +66,7 @@ CASES = {
     ),
     "a second timestamp service keeps the nodes held": _case(
         [Command("migrate.yml", (Event("start_stray", None, "fast_forward"),)), ABORT],
-        Edit("planning/checks/second_service.py", "record.began != MIGRATE", "True"),
+        Edit("planning/checks/second_service.py", "record.began not in (MIGRATE, REVERSE)", "True"),
     ),
     "a rollback leaves the store closed": _case(
         [MIGRATE, Command("reverse.yml"), Event("deploy_for_timelock", THREE)],

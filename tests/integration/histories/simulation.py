@@ -122,7 +122,7 @@ class Simulation:
         world = self.world
         are_up = all(host.is_listed and host.is_reachable and world.serves(host) for host in world.hosts)
         has_fault = any(host.defect or host.has_full_disk or host.is_in_doubt for host in world.hosts)
-        return are_up and not (has_fault or world.stray.client or world.late)
+        return are_up and len(world.hosts) >= world.size and not (has_fault or world.stray.client or world.late)
 
     def _snapshot(self):
         world = self.world
@@ -256,8 +256,8 @@ class Simulation:
         is_stale = host.has_foreign_file or host.is_confirmed_down or host.was_unlisted or is_outvoted
         is_blamed = re.search("config-(?!not-writable)|rename-not-migrated|store-reactivated", said)
         is_asked_for = re.search("that the others have|(the file for TimeLock|their embedded file) again", said)
-        if not host.has_full_disk and ((is_stale and own != right and is_blamed) or is_asked_for):
-            return "give_right_file"
+        if (is_stale and own != right and is_blamed) or is_asked_for:
+            return "repair" if host.has_full_disk else "give_right_file"
         if re.search("Stop (that node|it) now|Stop the service", said) and host.client:
             return "crash"
         return "start" if re.search("On the host of|Bring the node into service first", said) else None

@@ -8,11 +8,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ...addresses import AddressSet
-from ...bound import ACTIVE
+from ...bound import ACTIVE, BUFFER
 from ...refusal import Refusal
 from ...stores.clients.sessions import strangers
 from ...stores.session_names import Session, describe_sessions
-from ..course import MIGRATE, Course
+from ..course import MIGRATE, REVERSE, Course
 from ..facts import Service
 from ..nodes import HELD
 from ..on_record import OnRecord
@@ -22,14 +22,16 @@ from ..store_look import StoreLook, will_be_fenced
 
 
 def has_moved_since_stop(store: StoreLook) -> bool:
-    """Return whether somebody may have taken a block since the unfinished migration or rehearsal stopped the nodes.
+    """Return whether somebody may have taken a block since the unfinished run stopped the nodes.
 
     Until TS is on record, a node may have taken the block in an election during the stop. It then counts only if a
-    client has written one of its timestamps into the store.
+    client has written one of its timestamps into the store. So it does in a rollback, whose bound is not on record.
     """
     record, bound = OnRecord(store.get("record") or {}), store.get("bound")
-    if record.began != MIGRATE or store.get("state") != ACTIVE or bound is None:
+    if record.began not in (MIGRATE, REVERSE) or store.get("state") != ACTIVE or bound is None:
         return False
+    if record.began == REVERSE:
+        return any(int(witness["number"]) > bound - BUFFER for witness in store["corroboration"])
     before, ts = int(record.document.get("bound_before") or 0), int(record.numbers.get("bound", -1))
     if ts >= before:
         return bound > ts

@@ -19,6 +19,7 @@ from ..checks import (
     manual_migration,
     node_checks,
     record_checks,
+    second_service,
     store_checks,
     timelock_checks,
     timestamp_source_checks,
@@ -311,6 +312,7 @@ _NO_FORMER = (
 )
 
 CHECKS = (
+    second_service.check_no_second_service,
     node_checks.note_undone_holds,
     node_checks.check_down_nodes_were_seen,
     configuration_checks.check_nodes_agree,
