@@ -209,10 +209,15 @@ def test_abort_finishes_a_rename_of_which_a_failover_and_a_lost_node_hide_how_fa
             killed("resume.yml", "fast_forward"),
         )),
         History((Command("rehearse.yml", (Event("release", ONE, "try_hold", 1),)),)),
+        History((
+            MIGRATE, Command("reverse.yml"),
+            Command("rehearse.yml", (Event("deploy_for_timelock", THREE, "stop"), Event("kill", None, "read"))),
+        )),
     ],
     ids=[
         "a repair of nodes that a run has seen", "a late fence", "a release under a run", "a held node is rebuilt",
         "nodes leave the inventory and return", "a release while the hold is tried",
+        "a rehearsal holds a file for TimeLock",
     ],
 )  # fmt: skip
 def test_printed_commands_bring_the_nodes_up_after(history):

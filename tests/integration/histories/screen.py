@@ -32,11 +32,15 @@ class Offer(NamedTuple):
 
 
 class Screen(NamedTuple):
-    """``refused`` has the codes with which the plan has refused the run. ``nodes`` are those of the plan."""
+    """``refused`` has the codes with which the plan has refused the run. ``nodes`` are those of the plan.
+
+    ``repeated`` are the options of the call that each printed command has too.
+    """
 
     text: str = ""
     refused: tuple[str, ...] = ()
     nodes: Sequence[str] = ()
+    repeated: str = ""
 
     @classmethod
     def of(cls, run, playbook):
@@ -49,7 +53,8 @@ class Screen(NamedTuple):
 
     @property
     def offers(self):
-        return [Offer(*found) for found in _COMMAND.findall(self.text)]
+        offers = [Offer(*found) for found in _COMMAND.findall(self.text)]
+        return [offer._replace(command=offer.command + self.repeated) if offer.is_a_run else offer for offer in offers]
 
 
 def _namespace_of(host):

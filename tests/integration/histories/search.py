@@ -12,7 +12,7 @@ from typing import NamedTuple
 from . import faults
 from .faults import FAULTS
 from .history import Event, History
-from .simulation import Simulation
+from .simulation import VOUCHING, Simulation
 from .world import ACCEPTS_FAILOVER, FENCE, INVALIDATED, OPTIONS, Violation
 
 RUNS = (1, 2, 2, 2, 3, 3, 3, 3, 4, 4, 5, 6, 8)
@@ -112,7 +112,7 @@ class Draw:
         if down and chance.random() < 0.4:
             return f"{command} -e timelock_confirmed_down={','.join(down)}"
         vouches = chance.random() < (0.3 if down else 0.03)
-        return f"{command} -e timelock_accept_unproven=checked" if vouches else command
+        return command + VOUCHING if vouches else command
 
     def _event(self, run=None, call=0):
         chance, simulation = self._random, self.simulation

@@ -18,6 +18,7 @@ from .screen import Screen, check_words
 from .world import ACCEPTS_FAILOVER, INVALIDATED, OPENS_STORE, OPTIONS, SERVERS, Violation, World
 
 PRINTED_COMMANDS = 2
+VOUCHING = " -e timelock_accept_unproven=checked"
 _FOURTH_SERVER = "https://127.0.9.4:8421"
 
 
@@ -147,7 +148,7 @@ class Simulation:
         run = Run(world, variables, before_call)
         try:
             run.play(playbook)
-            screen = Screen.of(run, playbook)
+            screen = Screen.of(run, playbook)._replace(repeated=VOUCHING if VOUCHING in text else "")
         except Exception as error:
             raise Violation(f"the run has crashed: {error!r}", traceback.format_exc()) from error
         if re.search("^orders: reversed, TS|not migrated: the run has rolled it back", screen.text):

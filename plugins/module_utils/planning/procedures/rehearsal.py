@@ -12,6 +12,7 @@ from ...bound import ACTIVE
 from ...client_config.reading import LEADER
 from ...refusal import Refusal
 from ..checks import reach_checks, timelock_checks
+from ..checks.configuration_checks import GIVE_IT_THEIRS
 from ..course import LEFT_ALONE, MIGRATE, ROLLING, Course, in_turns
 from ..facts import Findings, Service
 from . import migrate
@@ -77,6 +78,15 @@ def check_node_to_spare(service: Service, planned: Course) -> list[Refusal]:
     ]
 
 
+def check_kept_files_are_embedded(service: Service, planned: Course) -> list[Refusal]:
+    """Refuse to resume a rehearsal that has held a node with a file for TimeLock. It could not put that node back."""
+    if planned.todo != MIGRATE or not (service.record.unfinished and service.record.rehearsal):
+        return []
+    found = "{} was given a file for TimeLock before its hold, and the store is active."
+    switched = [node.name for node in service.read if node.name not in service.embedded]
+    return [Refusal("config-nodes-disagree", found.format(name), GIVE_IT_THEIRS) for name in switched]
+
+
 OF_TIMELOCK = (
     timelock_checks.check_timelock_answers,
     timelock_checks.check_timelock_ready,
@@ -90,4 +100,4 @@ def check_as_migration(service: Service, planned: Course) -> Findings:
     return [finding for check in checks for finding in check(service, planned)]
 
 
-CHECKS = (check_as_migration, note_left_alone, check_node_to_spare)
+CHECKS = (check_as_migration, note_left_alone, check_node_to_spare, check_kept_files_are_embedded)
