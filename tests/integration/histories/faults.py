@@ -395,6 +395,7 @@ def release(world, host, run):
     world.write(host, CONFIG, host.files.pop(kept)[0])
     del host.files[marker]
     host.was_released = True
+    host.is_in_doubt |= bool(run)
     start_from_outside(world, host, run, is_idle=True)
 
 
