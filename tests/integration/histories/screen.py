@@ -79,7 +79,9 @@ def _is_true_of_node(words, world, host):
 
 def check_words(screen, world, was_touched):
     """Raise Violation if the ``screen`` says something about the service that is not so."""
-    nodes = [host for host in world.listed if not host.is_confirmed_down or host.name in screen.nodes]
+    # A node that is confirmed to be down counts only while a run can work on it.
+    taking_part = [host for host in world.listed if host.name in screen.nodes and not host.has_full_disk]
+    nodes = [host for host in world.listed if not host.is_confirmed_down or host in taking_part]
     serving = [host for host in nodes if host.is_reachable and world.serves(host)]
     are_up, on_timelock = serving == nodes, [host for host in serving if _namespace_of(host)]
     is_migrated = world.store == INVALIDATED and on_timelock == serving
