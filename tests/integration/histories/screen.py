@@ -79,14 +79,16 @@ def _is_true_of_node(words, world, host):
 
 def check_words(screen, world, was_touched):
     """Raise Violation if the ``screen`` says something about the service that is not so."""
-    # A node that is confirmed to be down counts only while a run can work on it.
-    taking_part = [host for host in world.listed if host.name in screen.nodes and not host.has_full_disk]
+    # A node that is confirmed to be down counts only while it runs, or a run can work on it.
+    planned = [host for host in world.listed if host.name in screen.nodes]
+    taking_part = [host for host in planned if host.client or not host.has_full_disk]
     nodes = [host for host in world.listed if not host.is_confirmed_down or host in taking_part]
     serving = [host for host in nodes if host.is_reachable and world.serves(host)]
     are_up, on_timelock = serving == nodes, [host for host in serving if _namespace_of(host)]
     is_migrated = world.store == INVALIDATED and on_timelock == serving
     is_embedded = world.store != INVALIDATED and not on_timelock
     is_behind = world.store == INVALIDATED and world.namespaces.get(world.namespace, 0) <= world.bound
+    has_unknown_client = any(host.was_released or (host.client and not host.is_listed) for host in world.hosts)
     claims = {
         r"^orders is up\.": are_up,
         r"is down\. (It|The plan)": not any(map(world.serves, nodes)),
@@ -101,7 +103,7 @@ def check_words(screen, world, was_touched):
         r"[Tt]he store is invalidated[.,]": world.store == INVALIDATED,
         r"nothing was touched": not was_touched,
         r"failed in the same way": len({cause for _host, cause in world.failed_starts}) < len(world.failed_starts),
-        r"A second timestamp service is live": world.stray.files or any(host.was_released for host in world.hosts),
+        r"A second timestamp service is live": world.stray.files or has_unknown_client,
         r"timelock-behind": is_behind,
         r"reverse-timelock-lost": is_behind or not world.has_timelock,
         r"kvs-identity": world.timeline > 1,
