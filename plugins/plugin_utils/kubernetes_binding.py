@@ -21,7 +21,7 @@ from typing import Any, NamedTuple
 
 from ..module_utils.kubernetes.kubectl import Runner
 from ..module_utils.refusal import Refusal
-from .memory_files import open_in_memory, read_all
+from .memory_files import append_note, open_in_memory, read_all, read_notes
 
 VARIABLE = "TIMELOCK_KUBE_CONTEXTS"
 """Hands the contexts on to a printed command, each as NAME:NAMESPACE:CLUSTER. A star marks the current one."""
@@ -47,7 +47,7 @@ class Context(NamedTuple):
 
 def begin_binding(previous_run: str) -> None:
     """Bind from now on. What was noted for an earlier run of the same call of ansible-playbook counts no more."""
-    _append([_RUN, previous_run, "", ""])
+    append_note(_NOTES, [_RUN, previous_run, "", ""])
 
 
 def bind_context(name: str, runner: Runner) -> Context:
@@ -137,13 +137,9 @@ def _open_with(text: str) -> int:
     return descriptor
 
 
-def _append(note: list[Any]) -> None:
-    os.write(_NOTES, json.dumps(note).encode() + b"\n")
-
-
 def _read_notes() -> tuple[str, list[list[Any]]]:
-    """Return the mark of the present run, and all notes. The last line may still be being written."""
-    notes = [json.loads(line) for line in read_all(_NOTES).split(b"\n")[:-1]]
+    """Return the mark of the present run, and all notes."""
+    notes = read_notes(_NOTES)
     return next((run for kind, run, _key, _value in reversed(notes) if kind == _RUN), ""), notes
 
 
@@ -156,5 +152,5 @@ def _read(wanted: str) -> Mapping[str, Any]:
 def _keep(kind: str, key: str, value: object) -> Any:
     """Note ``value`` unless ``key`` has one, and return the one that counts."""
     if key not in _read(kind):
-        _append([kind, _read_notes()[0], key, value])
+        append_note(_NOTES, [kind, _read_notes()[0], key, value])
     return _read(kind)[key]

@@ -7,8 +7,10 @@
 from __future__ import annotations
 
 import fcntl
+import json
 import os
 import tempfile
+from typing import Any
 
 
 def open_in_memory() -> int:
@@ -25,3 +27,13 @@ def open_in_memory() -> int:
 def read_all(descriptor: int) -> bytes:
     """Return all that the file has."""
     return os.pread(descriptor, os.fstat(descriptor).st_size, 0)
+
+
+def append_note(descriptor: int, note: object) -> None:
+    """Append ``note`` as one line of JSON."""
+    os.write(descriptor, json.dumps(note).encode() + b"\n")
+
+
+def read_notes(descriptor: int) -> list[Any]:
+    """Return the notes that were appended, without a last one that is still being written."""
+    return [json.loads(line) for line in read_all(descriptor).split(b"\n")[:-1]]

@@ -10,7 +10,6 @@ hidden in all that Ansible displays, and in the messages that go into plan, jour
 
 from __future__ import annotations
 
-import json
 import os
 from collections.abc import Iterator, Mapping
 from functools import cache
@@ -21,7 +20,7 @@ from ansible.plugins.connection import ConnectionBase
 
 from ...module_utils.masking import hide_words
 from ..ansible_insides import display_through
-from ..memory_files import open_in_memory, read_all
+from ..memory_files import append_note, open_in_memory, read_notes
 from .command_line import command_for, find_withheld
 from .public_values import are_public_ssh_options
 from .secret_words import Secrecy, find_secret_words
@@ -61,7 +60,7 @@ def note_secrets(connection: ConnectionBase, variables: Mapping[str, Any]) -> No
         names = [*groups, *groups.get("all", ()), variables.get("atlasdb_service_name"), os.getcwd()]
         public = " ".join(map(str, [*names, command_for("resume.yml"), "abort status migrate"]))
         new.update((word, Secrecy.PUBLIC) for word in list(new) if hide_words(public, [word]) != public)
-        os.write(_NOTES, json.dumps(new).encode() + b"\n")
+        append_note(_NOTES, new)
 
 
 def hide_in_prose(result: Value) -> Value:
@@ -104,6 +103,5 @@ def _select(least: Secrecy) -> list[str]:
 
 
 def _read_notes() -> dict[str, int]:
-    """Return the Secrecy of each noted word. The last line may still be being written."""
-    lines = read_all(_NOTES).split(b"\n")[:-1]
-    return {word: secrecy for line in lines for word, secrecy in json.loads(line).items()}
+    """Return the Secrecy of each noted word."""
+    return {word: secrecy for note in read_notes(_NOTES) for word, secrecy in note.items()}

@@ -133,7 +133,8 @@ def check_down_nodes_were_seen(service: Service, course: Course) -> Findings:
     if not (service.state == ACTIVE if service.request.direction == MIGRATE else service.invalidated):
         return []
     # A client's own migration has a stricter check of the nodes that are not held.
-    stopped, seen = () if service.record.client_may_migrate and service.live else course.stop, sessions_seen(service)
+    stopped = () if service.record.client_may_migrate and service.live else course.stop
+    seen = sessions_seen(service)
     down = [node for node in service.nodes if node.name in stopped and node.mode != HELD and node.is_down]
     unseen = [node.name for node in down if not (node.was_seen and node.name in seen)]
     if not (service.request.puts_back or course.only_back):
