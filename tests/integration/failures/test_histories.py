@@ -11,9 +11,9 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table 
 from histories.controller import simulating
 from histories.history import Command, Event, History
 from histories.known import CASES, MIGRATE, ONE, RENAME, RESUME, THREE, TWO
-from histories.mutants import edited
 from histories.search import Draw, replay, shrink
 from histories.simulation import Simulation
+from histories.watching import edited
 from histories.world import FENCE, OPENS_STORE, OPTIONS, OWN_MIGRATION
 
 

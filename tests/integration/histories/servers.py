@@ -13,7 +13,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Re
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import bound_changes, interface, lock
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import Punch
 
-from .world import CLOSED, INVALIDATED, OPEN
+from .world import CLOSED, INVALIDATED, OPEN, Violation
 
 ENDPOINT = "127.0.8.1:5432"
 _IDENTITY = {
@@ -76,9 +76,16 @@ class Store(interface.Store):
         server = {"address": ENDPOINT.partition(":")[0], "entries": [ENDPOINT], "straight": [ENDPOINT], "locks": []}
         return {"complete": True, "server": server}
 
-    def _change(self, guard, state, number):
+    def _admit(self, guard):
+        """Apply the product's rule for the lock, and raise Violation if that admits a run which has lost it."""
         lock.require_guard(self.record(), guard)
+        if guard.run_id != self._world.last_to_lock:
+            raise Violation("a run that has lost its lock changes the store")
+
+    def _change(self, guard, state, number):
+        self._admit(guard)
         before = self.read()
+        self._world.check_change_of_store(state, number)
         self._world.store, self._world.bound = state, number
         return interface.Change(self.read() != before, before, self.read())
 
@@ -109,19 +116,20 @@ class Store(interface.Store):
     def take_lock(self, holder, service, take_over, above=0, planned=None, claim=None):
         if not lock.must_take(self.record(), service, holder["run_id"], take_over, planned):
             return self.record()
+        self._world.last_to_lock = holder["run_id"]
         return self._write(lock.taken(self.record(), holder, above, claim))
 
     def note(self, guard, changes, release):
         if release and lock.is_released_by(self.record(), guard):
             return self.record()
-        lock.require_guard(self.record(), guard)
+        self._admit(guard)
         return self._write(lock.noted(self.record(), guard, changes, release))
 
     def login(self, login):
         return interface.LoginState(self._world.old_login_works, not self._world.old_login_works, False, [], [])
 
     def put_login(self, login, enabled, guard):
-        lock.require_guard(self.record(), guard)
+        self._admit(guard)
         if enabled:
             bound_changes.require_openable(self.read())
         before, self._world.old_login_works = self._world.old_login_works, enabled

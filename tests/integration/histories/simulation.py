@@ -27,6 +27,10 @@ def _variables_in(text):
     return dict(word.split("=", 1) for option, word in zip(words, words[1:], strict=False) if option == "-e")
 
 
+def _named_as_down(text):
+    return _variables_in(text).get("timelock_confirmed_down", "").split(",")
+
+
 class Simulation:
     """A world, with the ``history`` that it has had so far, and the ``story`` of that in sentences."""
 
@@ -62,12 +66,11 @@ class Simulation:
         self.world.work()
 
     def _confirmed_in(self, text):
-        names = _variables_in(text).get("timelock_confirmed_down", "").split(",")
-        return [host for host in self.world.hosts if not set(names).isdisjoint(host.names)]
+        return [host for host in self.world.hosts if not set(_named_as_down(text)).isdisjoint(host.names)]
 
     def is_honest(self, text):
         """Return whether the operator can see that all is true which the command ``text`` vouches for."""
-        named = _variables_in(text).get("timelock_confirmed_down", "").split(",")
+        named = _named_as_down(text)
         for host in self._confirmed_in(text):
             has_new_name = host.name not in named and host.is_listed
             if host.is_on and not (host.is_reachable and (has_new_name or not host.client)):
@@ -84,7 +87,8 @@ class Simulation:
         self.history = self.history._replace(entries=(*self.history.entries, Command(text)))
         self.story.append(f"The operator types {text}.")
         shown, was_typed = self.screen if self._is_as_shown else Screen(), self._typed == text
-        world, before = self.world, self._snapshot()
+        world, before, on_record = self.world, self._snapshot(), self._names_on_record()
+        namespaces = set(world.namespaces)
         serving = [(host, host.client) for host in world.listed if world.serves(host) and not faults.kept_file(host)]
         is_sound = self._is_sound()
         world.pass_time(20)
@@ -99,6 +103,10 @@ class Simulation:
         finally:
             self._is_as_shown = world.store_answers and world.timelock_answers
             world.store_answers, world.timelock_answers, world.works_only_on = True, True, ()
+        self._check_record_forgets_none(on_record)
+        only_looks = self.screen.refused or text.startswith(("status.yml", "rehearse.yml"))
+        if only_looks and set(world.namespaces) != namespaces and not self.history.entries[-1].events:
+            raise Violation("a run that only looks at TimeLock has made a namespace")
         if self.screen.text and text != "status.yml":
             self.story.append(f"  It says: {' '.join(self.screen.text.splitlines()[0].split())}")
         check_words(self.screen, world, was_touched=before != self._snapshot())
@@ -117,6 +125,16 @@ class Simulation:
             raise Violation(f"a node that served was restarted, though the service was only {ended[1]}")
         if was_typed and shown.refused and not self.screen.refused:
             raise Violation(f"a refusal is cured by repeating the command: {shown.refused[0]}")
+
+    def _names_on_record(self):
+        return set(self.world.record.document.get("sides", {}).get("nodes", ())) if self.world.record else set()
+
+    def _check_record_forgets_none(self, on_record):
+        """Raise Violation if a node that was ``on_record`` has left it, and no command has named it as down."""
+        commands = [entry.text for entry in self.history.entries if isinstance(entry, Command)]
+        named = {name for text in commands for name in _named_as_down(text)}
+        if forgotten := on_record - self._names_on_record() - named:
+            raise Violation("the record forgets a node", ", ".join(forgotten))
 
     def _is_sound(self):
         """Return whether every node serves and is as a run has left it, and no other client or call is about."""

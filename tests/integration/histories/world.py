@@ -144,7 +144,7 @@ class World:
         self.now, self.size, self.runs, self.pids = 1_800_000_000.0, nodes, 0, 100
         self.store, self.bound, self.record, self.punches = OPEN, 10_000, None, []
         self.store_answers = self.timelock_answers = self.old_login_works = True
-        self.timeline, self.has_timelock = 1, True
+        self.timeline, self.has_timelock, self.last_to_lock = 1, True, None
         self.namespaces, self.timelock_leader, self.servers = {}, 0, SERVERS
         self.highest, self.issuer, self.source, self.last_for_timelock = 0, "nobody", None, None
         self.options, self.late, self.destroyed = list(options), [], []
@@ -198,6 +198,13 @@ class World:
     @property
     def has_second_service(self):
         return bool(self.stray.client and not self.stray.client.configuration.namespace)
+
+    def check_change_of_store(self, state, number):
+        """Raise Violation if a run must not give the store this ``state``, with ``number`` as its bound or backup."""
+        if state == INVALIDATED != self.store and self.namespaces.get(self.namespace, 0) <= number:
+            raise Violation("the store is invalidated, and TimeLock is not above it")
+        if state != INVALIDATED == self.store and number <= max(self.bound, self.highest):
+            raise Violation("a bound is made live that is not above all that was issued")
 
     def write(self, host, path, content):
         self.now += 0.01
