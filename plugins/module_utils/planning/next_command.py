@@ -109,7 +109,8 @@ def _on_confirmation(service: Service, found: Sequence[Refusal | str]) -> str | 
 
     names = [name for name in unproved_nodes(service) if name not in service.confirmed_down]
     command = accepted(names) if names else None
-    for name in names if command else ():
+    # An absent node that the record accounts for still counts for a quorum, and a confirmed one does not.
+    for name in list(names):
         fewer = [other for other in names if other != name]
         if fewer and (shorter := accepted(fewer)):
             names, command = fewer, shorter

@@ -120,7 +120,9 @@ def is_open(service: Service) -> bool:
         return service.live
     if not _was_opened(service):
         return service.turns_around or service.is_joined
-    return all(side in (HELD, goal_of(service)) for side in sides_that_count(service).values())
+    # Only a rename depends on what a node did before it was held: it may have used the old namespace.
+    gone = [node.name for node in service.read if node.is_held_and_down and service.request.direction == MIGRATE]
+    return all(side in (HELD, goal_of(service)) for name, side in sides_that_count(service).items() if name not in gone)
 
 
 def sides_that_count(service: Service) -> dict[str, str]:

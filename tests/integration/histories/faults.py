@@ -137,7 +137,13 @@ def lose_answer(_world, _host, run):
 
 @fault("the call times out, and is still under way", 4, INSIDE, lambda _w, _h, run: "info" not in run.module)
 def time_out(world, _host, run):
-    run.fate = lambda make: world.late.append(make) or run.lost_answer()
+    def delay(make):
+        # On both stores a write of the record that has been sent applies only to the record that it had read.
+        is_conditional, read = run.module == "handover_record", world.record
+        world.late.append(lambda: (is_conditional and world.record is not read) or make())
+        return run.lost_answer()
+
+    run.fate = delay
 
 
 @fault("the call that was under way arrives", 40, when=lambda world, *_: world.late)
