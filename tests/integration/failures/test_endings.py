@@ -61,6 +61,7 @@ def migrate_until_they_die(services: Fleet, nodes: list) -> Run:
     return run
 
 
+@pytest.mark.long("faults")
 def test_a_service_whose_nodes_all_die_on_timelock_is_called_down_and_can_be_rolled_back(lab, tmp_path):
     with fleet(lab, tmp_path, 3, 1) as services:
         (service, later), names = services.services, ", ".join(node.name for node in services.nodes[:3])

@@ -277,12 +277,12 @@ def _way_out(service: ServicePlan, wrong: list) -> dict:
     first = next(iter([*alarms, *sorted(refusals, key=lambda refusal: refusal["code"] == DOWN)]), None)
     # What follows such a state depends on how it is fixed.
     is_open = bool(alarms and step.refusals)
-    # The way back from a TimeLock that has lost its data is the rollback without it.
-    may_go_back = all(alarm["code"] == "timelock-behind-backup" for alarm in alarms)
+    # The way back from a TimeLock that has lost its data is the rollback without it. The other alarm is of the past.
+    has_other_way = all(alarm["code"] in (BEHIND, "invalidated-after-rollback") for alarm in alarms)
     return {
         "first": first and {key: first[key] for key in ("code", "found", "do")},
         "then": None if is_open else command,
-        "otherwise": step.otherwise if may_go_back else None,
+        "otherwise": step.otherwise if has_other_way else None,
         "again": step.again,
         "start": {} if alarms else {node: service.start_commands[node] for node in step.start},
     }
