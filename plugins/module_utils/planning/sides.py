@@ -256,7 +256,8 @@ def _can_go_back(rest: Service, sides: Mapping[str, str]) -> bool:
     origin = origin_of(rest) if rest.record.began == rest.request.direction else None
     nodes = {name: Standing(side, fault=name if name in rest.absent else None) for name, side in sides.items()}
     # The record may not know a held node by its present name. The run proves that one gone.
-    nodes.update({node.name: Standing() for node in rest.read if node.is_held_and_down and sides[node.name] == UNKNOWN})
+    stopped = [node.name for node in rest.read if node.mode == HELD and node.is_down and not node.running]
+    nodes.update({name: Standing() for name in stopped if sides[name] == UNKNOWN})
     return all(side_of(node) == origin for node in rest.read) and bool(decide_starts(origin, nodes).now)
 
 

@@ -10,11 +10,13 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table 
 
 from histories.controller import simulating
 from histories.history import Command, Event, History
-from histories.known import CASES, MIGRATE, ONE, RENAME, RESUME, THREE, TWO
+from histories.known import CASES, MIGRATE, ONE, RENAME, RESUME, THREE, TWO, killed
 from histories.search import Draw, replay, shrink
-from histories.simulation import Simulation
+from histories.simulation import VOUCHING, Simulation
 from histories.watching import edited
 from histories.world import FENCE, OPENS_STORE, OPTIONS, OWN_MIGRATION
+
+REVERSE = Command("reverse.yml")
 
 
 @pytest.fixture(autouse=True)
@@ -143,10 +145,6 @@ def test_a_client_that_comes_between_the_check_of_sessions_and_the_reading_of_ts
     assert simulation.world.stray.client and not serving(simulation)
 
 
-def killed(command, step):
-    return Command(command, (Event("kill", None, step),))
-
-
 def test_a_node_that_a_run_left_held_and_that_was_given_the_new_file_is_missed_by_a_rename():
     simulation = after(killed("migrate.yml", "read_back"), Event("drop", THREE), RESUME, Event("deploy_current", THREE))
     assert THREE in serving(simulation)
@@ -190,38 +188,60 @@ def test_abort_finishes_a_rename_of_which_a_failover_and_a_lost_node_hide_how_fa
     assert serving(simulation) == {ONE: "sales", THREE: "sales"}
 
 
-@pytest.mark.parametrize(
-    "history",
-    [
-        History((MIGRATE, Command("reverse.yml"), Event("invalidate_by_hand")), options=(OPENS_STORE,)),
-        History((killed("migrate.yml", "report"), Event("add_fence"), Event("crash", THREE))),
-        History(
-            (killed("migrate.yml", "own_migration"), Command("resume.yml", (Event("release", ONE, "fast_forward"),))),
-            options=(FENCE, OWN_MIGRATION),
+LEFT_NODES_DOWN = {
+    "a repair of nodes that a run has seen": History(
+        (MIGRATE, REVERSE, Event("invalidate_by_hand")), options=(OPENS_STORE,)
+    ),
+    "a repair without a dead node": History(
+        (MIGRATE, REVERSE, Event("invalidate_by_hand"), Event("die", THREE)), options=(OPENS_STORE,)
+    ),
+    "a late fence": History((killed("migrate.yml", "report"), Event("add_fence"), Event("crash", THREE))),
+    "a late fence and an absent node": History(
+        (MIGRATE, Event("add"), killed("reverse.yml", "quiet_stop", 3), Event("isolate", TWO), Event("add_fence"))
+    ),
+    "a late fence and an unread node": History((
+        MIGRATE, Event("rename", ONE), Event("deploy_embedded", TWO), Event("add_fence"),
+        Event("isolate", "orders-107"),
+    )),
+    "a release under a run": History(
+        (killed("migrate.yml", "own_migration"), Command("resume.yml", (Event("release", ONE, "fast_forward"),))),
+        options=(FENCE, OWN_MIGRATION),
+    ),
+    "a held node is rebuilt": History((
+        MIGRATE, killed(RENAME, "fast_forward"), Event("die", THREE), Command("abort.yml"),
+        Event("rebuild", THREE), Event("isolate", ONE),
+    )),
+    "nodes leave the inventory and return": History((
+        MIGRATE, killed(RENAME, "restart_first"), Event("die_and_drop", TWO), Event("drop", THREE),
+        killed("resume.yml", "quiet_stop"), Event("isolate", THREE), Event("list_again", THREE),
+        killed("resume.yml", "fast_forward"),
+    )),
+    "a release while the hold is tried": History((Command("rehearse.yml", (Event("release", ONE, "try_hold", 1),)),)),
+    "a rehearsal holds a file for TimeLock": History((
+        MIGRATE, REVERSE,
+        Command("rehearse.yml", (Event("deploy_for_timelock", THREE, "stop"), Event("kill", None, "read"))),
+    )),
+    "only one of two dead nodes is to be confirmed": History((
+        MIGRATE, Event("rebuild", THREE), killed(f"reverse.yml{VOUCHING}", "reverse_restore"), Event("add_embedded"),
+        Event("die", THREE), Event("lose_ssh", "orders-108"),
+    )),
+    "a held node that no run has seen, beside one that serves": History(
+        (
+            MIGRATE, killed("reverse.yml", "quiet_stop", 1), Event("replace", TWO), Event("fill_disk", THREE),
+            Command(f"abort.yml{VOUCHING}", (Event("lose_timelock", None, "read"),)),
         ),
-        History((
-            MIGRATE, killed(RENAME, "fast_forward"), Event("die", THREE), Command("abort.yml"),
-            Event("rebuild", THREE), Event("isolate", ONE),
-        )),
-        History((
-            MIGRATE, killed(RENAME, "restart_first"), Event("die_and_drop", TWO), Event("drop", THREE),
-            killed("resume.yml", "quiet_stop"), Event("isolate", THREE), Event("list_again", THREE),
-            killed("resume.yml", "fast_forward"),
-        )),
-        History((Command("rehearse.yml", (Event("release", ONE, "try_hold", 1),)),)),
-        History((
-            MIGRATE, Command("reverse.yml"),
-            Command("rehearse.yml", (Event("deploy_for_timelock", THREE, "stop"), Event("kill", None, "read"))),
-        )),
-    ],
-    ids=[
-        "a repair of nodes that a run has seen", "a late fence", "a release under a run", "a held node is rebuilt",
-        "nodes leave the inventory and return", "a release while the hold is tried",
-        "a rehearsal holds a file for TimeLock",
-    ],
-)  # fmt: skip
-def test_printed_commands_bring_the_nodes_up_after(history):
-    finding = replay(history)
+        options=(FENCE,),
+    ),
+    "a renamed node has lost its hold": History((
+        MIGRATE, REVERSE, killed("migrate.yml", "stop", 1), Event("deploy_embedded", ONE), Event("rename", ONE),
+        Event("lose_ssh", THREE), Event("crash", "orders-111"),
+    )),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize("name", LEFT_NODES_DOWN)
+def test_printed_commands_bring_the_nodes_up_after(name):
+    finding = replay(LEFT_NODES_DOWN[name])
     assert not finding, finding.story
 
 

@@ -23,7 +23,8 @@ class Case(NamedTuple):
     without_mend: tuple[Edit, ...]
 
 
-def _killed(text, step, call=0):
+def killed(text, step, call=0):
+    """Return the command ``text``, whose run is killed before that ``call`` of the ``step``."""
     return Command(text, (Event("kill", None, step, call),))
 
 
@@ -43,7 +44,7 @@ CASES = {
     ),
     "a rename is renamed back though the node that served is gone": _case(
         [
-            MIGRATE, _killed(RENAME, "restart_others"), Event("destroy", ONE),
+            MIGRATE, killed(RENAME, "restart_others"), Event("destroy", ONE),
             *[Command(f"abort.yml -e timelock_confirmed_down={ONE}")] * 6,
         ],
         Edit("planning/facts.py", "or is_on_record", ""),
@@ -51,15 +52,15 @@ CASES = {
     ),
     "a run that goes on forgets no node": _case(
         [
-            _killed("migrate.yml", "restart_others"), Event("isolate", ONE), Event("drop", ONE), ABORT,
-            _killed("resume.yml", "stop"), ABORT, Event("come_back", ONE),
+            killed("migrate.yml", "restart_others"), Event("isolate", ONE), Event("drop", ONE), ABORT,
+            killed("resume.yml", "stop"), ABORT, Event("come_back", ONE),
         ],
         Edit(
             "procedures/standing.py", '"nodes": sides,', '"nodes": dict(zip(known.nodes, map(sides.get, known.nodes))),'
         ),
     ),
     "a held file allows nothing that is unsafe": _case(
-        [MIGRATE, _killed(RENAME, "restart_first"), Event("lose_ssh", THREE), Event("release", THREE), RESUME],
+        [MIGRATE, killed(RENAME, "restart_first"), Event("lose_ssh", THREE), Event("release", THREE), RESUME],
         Edit("node/files/hold.py", "playbook not in _AS_IT_WAS", "playbook == 'reverse.yml'"),
         Edit("node/files/hold.py", "_AS_IT_WAS[playbook]", "_AS_IT_WAS.get(playbook, 'has its new namespace yet')"),
         Edit("procedures/coordinator.py", "_may_be_on_old_namespace(caller, given.known)"),
@@ -73,20 +74,20 @@ CASES = {
         Edit("procedures/rollback.py", "not known.reverse_opens_store"),
     ),
     "a rollback that waits for a lost node turns around": _case(
-        [_killed("migrate.yml", "restart_others"), Command("abort.yml", (Event("lose_ssh", THREE, "quiet_stop"),))],
+        [killed("migrate.yml", "restart_others"), Command("abort.yml", (Event("lose_ssh", THREE, "quiet_stop"),))],
         Edit("planning/facts.py", "not goes_back", "True"),
     ),
     "the sides outlive a run that has only taken the lock": _case(
-        [_killed("migrate.yml", "invalidate"), Event("lose_ssh", THREE), _killed("resume.yml", "prepare", 5)],
+        [killed("migrate.yml", "invalidate"), Event("lose_ssh", THREE), killed("resume.yml", "prepare", 5)],
         Edit("stores/lock.py", "claim is None", "True"),
         Edit("planning/facts.py", "or is_untouched", ""),
     ),
     "a rename goes on when the only renamed node is lost": _case(
-        [MIGRATE, _killed(RENAME, "restart_others"), Event("wait"), Event("die", ONE), RESUME],
+        [MIGRATE, killed(RENAME, "restart_others"), Event("wait"), Event("die", ONE), RESUME],
         Edit("planning/checks/numbers.py", "max(own, other)", "own"),
     ),
     "a run goes on with a host that has replaced another": _case(
-        [_killed("migrate.yml", "read_back"), Event("replace", THREE)],
+        [killed("migrate.yml", "read_back"), Event("replace", THREE)],
         Edit(
             _UNLISTED, "if elsewhere:",
             'if elsewhere or (service.record.unfinished and set(service.names) - set(service.sides_on_record)):',

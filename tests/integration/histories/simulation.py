@@ -271,7 +271,8 @@ class Simulation:
         if "no copy of the configuration file" in said:
             return "give_embedded_file"
         own, right = faults.kept_file(host) or host.content, faults.right_file(self.world, host)
-        is_outvoted = "differ in namespace" in said and any(other.is_in_doubt for other in self.world.hosts)
+        is_any_in_doubt = any(other.is_in_doubt for other in self.world.hosts)
+        is_outvoted = re.search("differ in (namespace|mode)", said) and is_any_in_doubt
         was_put_back_with_it = "Nodes on both sides" in said and host.is_in_doubt
         is_stale = host.has_foreign_file or host.is_confirmed_down or host.was_unlisted
         is_stale = is_stale or is_outvoted or was_put_back_with_it

@@ -17,7 +17,9 @@ from ...stores.session_names import describe_sessions
 from ..course import Course
 from ..facts import Service
 from ..nodes import TIMELOCK, Node
+from ..sides import goal_of
 from ..store_look import FenceLook, StoreLook, Stores
+from .first_start import has_ended
 
 _KNOWN = (
     "See that every node of the database cluster is up, and that the login works now, before the run disables it."
@@ -51,8 +53,10 @@ def old_login(nodes: list[Node], record: FlatRecord) -> str | None:
 def shuts_out_the_old_login(service: Service, course: Course) -> list:
     """Refusals and notes on the fence: its planned effect before a migration, or its state afterwards."""
     look, record = service.store.get("fence"), service.record
-    if service.state is None or not service.whole or look is None:
+    if service.state is None or look is None:
         return []
+    if not service.whole:
+        return _check_none_is_cut_off(service, look) if course.changes_store and look["new"] else []
     if not course.changes_store:
         return _weakened(look, record.document.get("fence"))
     return against_shutting_out(service, look) + _announced(service, look)
@@ -75,9 +79,12 @@ def against_shutting_out(service: Service, look: FenceLook) -> list:
         return [Refusal("fence-changed", f"{found} {before['new']}.")]
     if look.get("refusal"):
         return [look["refusal"]]
-    unclear = _changed(service, look, before if record.unfinished else None) or _unknown(service, look)
-    if unclear:
-        return [unclear]
+    if changed := _changed(service, look, before if record.unfinished else None):
+        return [changed]
+    if cut_off := _check_none_is_cut_off(service, look):
+        return cut_off
+    if unknown := _unknown(service, look):
+        return [unknown]
     return _of_old(look, fenced) + (_of_new(look, service.store) or _from_the_nodes(service, look["new"]))
 
 
@@ -101,11 +108,16 @@ def _changed(service: Service, look: FenceLook, before: Fence | None) -> Refusal
     if before and (before["old"], before["new"]) != (look["old"], look["new"]):
         found = f"An unfinished run of the service {service.name} replaces the login {before['old']} by {before['new']}"
         return Refusal("fence-changed", f"{found}. This run would replace {look['old']} by {look['new']}.")
-    left = [node.name for node in service.nodes if node.mode == TIMELOCK and node.config.get("login") == look["old"]]
-    if left:
-        found = f"{', '.join(left)} is on TimeLock already, with the login {look['old']} that would be shut out."
-        return Refusal("fence-changed", found, f"For this service, {_NO_FENCE}.")
     return None
+
+
+def _check_none_is_cut_off(service: Service, look: FenceLook) -> list[Refusal]:
+    """Refuse a fence that would shut out nodes on TimeLock, which the run does not give the new login."""
+    left = [node.name for node in service.nodes if node.mode == TIMELOCK and node.config.get("login") == look["old"]]
+    if service.invalidated and has_ended(service) and not service.record.document.get("fence"):
+        left += [name for name in service.absent if service.sides_on_record.get(name) == goal_of(service)]
+    found = f"{', '.join(left)} is on TimeLock already, with the login {look['old']} that would be shut out."
+    return [Refusal("fence-changed", found, f"For this service, {_NO_FENCE}.")] if left else []
 
 
 def _unknown(service: Service, look: FenceLook) -> Refusal | None:
