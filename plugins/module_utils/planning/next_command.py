@@ -22,7 +22,7 @@ from .facts import Service
 from .nodes import EMBEDDED_MODES, HELD, Node
 from .service import plan_service
 from .service_plan import ServicePlan
-from .sides import origin_of, sides_that_count
+from .sides import origin_of, side_of, sides_that_count
 from .ways_out import ABORT, RESUME, Choice, asking, choose, number_to_vouch_for, takes_nodes_along, timelock_is_away
 
 MIGRATE_ALL = "migrate.yml"
@@ -181,7 +181,11 @@ def _left_stopped(service: Service) -> list[Node]:
     origin, fence = origin_of(service), service.store.get("fence") or {}
     is_fenced = (login := fence.get("state")) and not login["enabled"]
     is_shut_out = is_fenced and any(node.config["login"] == fence["old"] for node in service.read)
-    if origin is None or is_shut_out or service.holder or set(sides_that_count(service).values()) - {origin, HELD}:
+    # A node that has joined since the run began is in nobody's way, if the service serves where it was.
+    is_there = any(node.serves and side_of(node) == origin for node in service.read)
+    joined = [node.name for node in service.nodes if node.is_absent and node.name not in service.sides_on_record]
+    sides = {side for name, side in sides_that_count(service).items() if not (is_there and name in joined)}
+    if origin is None or is_shut_out or service.holder or sides - {origin, HELD}:
         return []
     present = [node for node in service.nodes if not node.is_absent]
     if any(node.hold or service.sides_on_record.get(node.name, origin) != origin for node in present):

@@ -12,6 +12,7 @@ from ..operations.kvs_sessions_info import kvs_sessions_info
 from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_trial import timestamp_trial
 from ..planning.checks.client_migration import AUTOMATED
+from ..planning.checks.second_service import SECOND_SERVICE
 from ..planning.course import GO_BACK, MIGRATE, NEW_LIST, RENAME, REVERSE
 from ..planning.service_plan import ServicePlan
 from ..stores.clients.sessions import HOSTS
@@ -72,6 +73,7 @@ def _prepare_to_go_back(caller: Coordinator, given: Given, intent: Intent) -> No
     """The intent on record stays that of the unfinished run. The namespace that a service is to stay on is checked."""
     known = given.known
     changes: Document = {"aborted": True, **_bound_before(given.plan), **sides_to_record(given)}
+    changes.update(_fenced_service(known))
     intent.document = update_record(caller, known, {} if known.direction == NEW_LIST else changes)["document"]
     if known.direction in (REVERSE, RENAME):
         require_timelock_above(given.plan, ask_timelock(caller, known, known.left_namespace)["fresh_timestamp"])
@@ -138,6 +140,7 @@ def _intent(known: Known) -> Document:
         "sessions_recalled": plan.sessions_recalled,
         "pooler": plan.view.get("pooler"),
         "fence": plan.fence,
+        **_fenced_service(known),
         "own_migration": plan.own_begun,
         "task_files": plan.task_files,
         "repair": plan.repair,
@@ -155,6 +158,16 @@ def _unlisted_with_sessions(plan: ServicePlan) -> list[str]:
     """Return the nodes on record that have left the inventory, and whose sessions an earlier run has seen."""
     seen = (plan.record or {}).get("sessions_seen", ())
     return [name for name in seen if name in plan.sides and name not in plan.nodes]
+
+
+def _fenced_service(known: Known) -> Document:
+    """Return the change of the record for a second timestamp service that the fence is to shut out, or has."""
+    plan = known.plan
+    if found := next((one["found"] for one in plan.drifted if one["code"] == SECOND_SERVICE), None):
+        return {"fenced_service": found}
+    # The plan lets the old login in again only if the operator says that this service has ended.
+    lets_in = known.direction == REVERSE or (known.direction == MIGRATE and plan.todo == GO_BACK)
+    return {"fenced_service": None} if (plan.record or {}).get("fenced_service") and (lets_in or not plan.fence) else {}
 
 
 def _bound_before(plan: ServicePlan) -> Document:

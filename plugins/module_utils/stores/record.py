@@ -169,6 +169,8 @@ class Document(TypedDict, total=False):
     """The pooler through which the nodes reach PostgreSQL. A stopped node no longer shows it. Since 0.3.0."""
     fence: Fence | None
     """The logins, if the migration shuts the old one out. Since 0.1.0."""
+    fenced_service: str | None
+    """What was seen of a second timestamp service that only the fence keeps from the store. Since 0.6.0."""
     repair: str | None
     """What an unfinished repair of a manual migration mends. Since 0.1.0."""
     rehearsal: str | None

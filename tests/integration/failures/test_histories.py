@@ -170,6 +170,25 @@ def test_a_rollback_that_lacks_a_node_starts_no_other_beside_a_second_timestamp_
     assert serving(simulation) == dict.fromkeys((TWO, THREE))
 
 
+@pytest.mark.parametrize(
+    ("resume", "way_back"),
+    [
+        (killed("resume.yml", "fast_forward"), "abort.yml"),
+        (Command("resume.yml", (Event("lose_timelock", None, "fast_forward"),)), "abort.yml"),
+        (RESUME, "reverse.yml"),
+    ],
+    ids=["killed", "failed", "finished"],
+)
+def test_a_second_timestamp_service_behind_a_fence_is_not_let_in_again_until_it_has_ended(resume, way_back):
+    simulation = after(killed("migrate.yml", "fast_forward"), Event("start_stray"), Event("add_fence"), resume)
+    simulation.type(way_back)
+    assert simulation.screen.refused == ("proof-missing",) and "would be let in again" in simulation.screen.text
+    assert "from 127.0.1.99" in simulation.world.record.document["fenced_service"]
+    simulation.replay([Event("stop_stray"), Command(way_back + VOUCHING)])
+    assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE))
+    assert not simulation.world.record.document["fenced_service"]
+
+
 def test_status_does_not_have_a_second_node_without_a_leader_block_started():
     simulation = Simulation(History((), nodes=1))
     simulation.replay([
@@ -232,6 +251,10 @@ LEFT_NODES_DOWN = {
         ),
         options=(FENCE,),
     ),
+    "a node has joined during a rename, and is lost": History((
+        MIGRATE, killed(RENAME, "prepare", 6), Event("lose_ssh", TWO), Event("crash", ONE), Event("add"),
+        Event("die", "orders-107"),
+    )),
     "a renamed node has lost its hold": History((
         MIGRATE, REVERSE, killed("migrate.yml", "stop", 1), Event("deploy_embedded", ONE), Event("rename", ONE),
         Event("lose_ssh", THREE), Event("crash", "orders-111"),

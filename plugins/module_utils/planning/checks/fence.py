@@ -15,7 +15,7 @@ from ...stores.clients.messages import named_like_nodes
 from ...stores.record import Fence, FlatRecord
 from ...stores.session_names import describe_sessions
 from ..course import Course
-from ..facts import Service
+from ..facts import Findings, Service
 from ..nodes import TIMELOCK, Node
 from ..sides import goal_of
 from ..store_look import FenceLook, StoreLook, Stores
@@ -93,6 +93,19 @@ def lets_the_old_login_in(service: Service, course: Course) -> list:
     look, fence = service.store.get("fence"), service.record.document.get("fence")
     if service.state is None or not service.whole or look is None or not fence or not course.changes_store:
         return []
+    return _against_letting_in(service, look, fence) + _check_fenced_service_ended(service, fence)
+
+
+def _check_fenced_service_ended(service: Service, fence: Fence) -> Findings:
+    """Refuse to let a second timestamp service in again. No run can see whether it has ended behind the fence."""
+    if not (seen := service.record.document.get("fenced_service")):
+        return []
+    found = f"A second timestamp service would be let in again with the login {fence['old']}. A run found: {seen}"
+    do = "Stop that client, see that its process is gone, and say so in timelock_accept_unproven."
+    return [service.request.unless_accepted(Refusal("proof-missing", found, do))]
+
+
+def _against_letting_in(service: Service, look: FenceLook, fence: Fence) -> list[Refusal]:
     if look["new"] != fence["new"]:
         found = f"The service {service.name} was given the login {fence['new']} in place of the login {fence['old']}"
         return [Refusal("fence-changed", f"{found}, and a rollback needs both logins.")]

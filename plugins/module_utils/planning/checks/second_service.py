@@ -20,6 +20,8 @@ from ..sessions.visibility import known_clients
 from ..sides import sides_now
 from ..store_look import StoreLook, will_be_fenced
 
+SECOND_SERVICE = "second-timestamp-service"
+
 
 def has_moved_since_stop(store: StoreLook) -> bool:
     """Return whether somebody may have taken a block since the unfinished run stopped the nodes.
@@ -45,7 +47,7 @@ def refuse_second_service(bound: int | None, sessions: Sequence[Session], may_ru
         f"A second timestamp service {state} nodes were stopped, but the bound has moved to {bound}, and the store has"
         f" sessions of others: {describe_sessions(sessions)}."
     )
-    return Refusal("second-timestamp-service", found)
+    return Refusal(SECOND_SERVICE, found)
 
 
 def find_second_service(service: Service) -> list[Refusal]:
@@ -65,7 +67,7 @@ def find_second_service(service: Service) -> list[Refusal]:
 
 
 def check_no_second_service(service: Service, _course: Course) -> list[Refusal]:
-    """Refuse to start nodes beside a second timestamp service, unless a fence shuts it out for good."""
+    """Refuse to start nodes beside a second timestamp service, unless a fence shuts it out. The record notes that."""
     request = service.request
     is_shut_out = will_be_fenced(service.store, request.direction) and not (request.puts_back or request.rehearsal)
     return [] if is_shut_out else find_second_service(service)

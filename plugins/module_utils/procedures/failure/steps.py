@@ -19,7 +19,7 @@ from ...planning.starts import UNKNOWN
 from ...planning.store_look import StoreLook
 from ...refusal import Refusal
 from ...run.operation import Failed, Result, went_wrong
-from ...stores.record import Document
+from ...stores.record import Document, record_in
 from ..checks.migration import why_failed
 from ..coordinator import Coordinator, ask_timelock, lock_arguments, read_sessions, release, update_record
 from ..given import Given
@@ -47,7 +47,7 @@ def put_back(caller: Coordinator, given: Given) -> Decision:
     if given.known.direction == MIGRATE and given.lock:
         try:
             store = timestamp_info(caller, kvs=given.known.kvs)
-            if check_second_service(caller, given, store):
+            if record_in(store).get("fenced_service") or check_second_service(caller, given, store):
                 return Decision(way=HAS_SECOND_SERVICE)
             if given.failure.step == "invalidate" and given.failure.fate_unknown and store["state"] == ACTIVE:
                 raised = _raise_bound(caller, given)
