@@ -12,7 +12,7 @@ from typing import Any, TypedDict
 from ..look import NodeLook
 from ..planning.checks.client_migration import AUTOMATED
 from ..planning.course import GO_BACK, MIGRATE, REHEARSE, RENAME, ROLLING
-from ..planning.node_state import NodeState
+from ..planning.node_state import NodeState, states_of
 from ..planning.nodes import HELD, Node
 from ..planning.service_plan import PlanResult, ServicePlan
 from ..proofs import age
@@ -159,6 +159,10 @@ def _session_rules(settings: Settings, plan: ServicePlan, seen: Sequence[str]) -
     # Nodes that an earlier run has started have sessions again, which stay.
     unread = [*plan.absent, *plan.unlisted]
     may_serve = [node for node in unread if plan.is_open and plan.sides.get(node) != HELD]
+    if plan.todo == MIGRATE and not plan.live:
+        # One that cannot be written to may have been read, and then counts as any other that serves on TimeLock.
+        states = states_of(plan)
+        may_serve += [node for node in plan.absent if states[node].serves and states[node].on_timelock]
     all_are_down = len(plan.nodes_to_stop) + len(plan.absent) == len(plan.nodes) and not may_serve
     all_were_seen = set(plan.nodes_to_stop) <= set(seen)
     # On the store's hosts, a forgotten client at the address of another service counts as that service.

@@ -255,6 +255,11 @@ LEFT_NODES_DOWN = {
         MIGRATE, killed(RENAME, "prepare", 6), Event("lose_ssh", TWO), Event("crash", ONE), Event("add"),
         Event("die", "orders-107"),
     )),
+    "the only node that serves has a full disk": History((
+        Command("migrate.yml", (Event("die", THREE, "read_back", 3),)), Event("replace", THREE), Event("replace", TWO),
+        Command(f"resume.yml -e timelock_confirmed_down={THREE},{TWO}", (Event("lose_answer", None, "stop"),)),
+        Event("fill_disk", ONE),
+    )),
     "a renamed node has lost its hold": History((
         MIGRATE, REVERSE, killed("migrate.yml", "stop", 1), Event("deploy_embedded", ONE), Event("rename", ONE),
         Event("lose_ssh", THREE), Event("crash", "orders-111"),

@@ -67,7 +67,7 @@ def why_unseen(service: Service) -> str | None:
     if probe is None:
         return None
     if not running:
-        return "No node of it runs."
+        return "No node that takes part runs." if service.absent else "No node of it runs."
     if probe["unread"]:
         return probe["unread"]
     unseen = [node for node in running if not _was_seen(service, node)]
