@@ -262,7 +262,8 @@ class Simulation:
         A file is mended by hand only where it came from outside, or a run had to leave the node behind.
         """
         # To take a node along that was changed from outside, a run may have to hold all others.
-        if "Free space" in said and host.client and any(other.is_in_doubt for other in self.world.hosts):
+        is_any_in_doubt = any(other.is_in_doubt for other in self.world.hosts)
+        if "Free space" in said and (host.client or host.has_foreign_file) and is_any_in_doubt:
             return "repair"
         if "give the node its kept file back" in said:
             return "give_kept_file"
@@ -271,7 +272,6 @@ class Simulation:
         if "no copy of the configuration file" in said:
             return "give_embedded_file"
         own, right = faults.kept_file(host) or host.content, faults.right_file(self.world, host)
-        is_any_in_doubt = any(other.is_in_doubt for other in self.world.hosts)
         is_outvoted = re.search("differ in (namespace|mode)", said) and is_any_in_doubt
         was_put_back_with_it = "Nodes on both sides" in said and host.is_in_doubt
         is_stale = host.has_foreign_file or host.is_confirmed_down or host.was_unlisted
