@@ -53,6 +53,8 @@ WAY_BACK = "way back"
 THE_STORE = "the store"
 IDLE_SESSIONS = "idle sessions"
 """What a Finding concerns: a run that writes to the store, a way back, the store as it is, or who is seen there."""
+BOUND_CHANGE = "bound change"
+"""A Finding that concerns only a run that invalidates or restores the bound, and its rehearsal."""
 
 
 @dataclass(frozen=True)
@@ -187,13 +189,14 @@ class Store:
         return []
 
     def hindrances(self) -> list[Finding]:
-        """What a plan must say of the triggers and settings that may hinder a run or its nodes. Writes nothing."""
+        """What a plan must say of the triggers, settings and readers that may hinder a run. Writes nothing."""
         return []
 
     def try_changes(self, trial: Trial) -> Obstacle | None:
         """Send the statements of the ``trial`` in a way that cannot change anything, whatever dies when.
 
-        Nodes may serve meanwhile. Raises Untried where they would have to wait.
+        Nodes may serve meanwhile, and standbys be read. Raises Untried where they would have to wait, or where the
+        outcome says nothing of the real statements.
         """
         raise NotImplementedError
 

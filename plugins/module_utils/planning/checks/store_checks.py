@@ -9,7 +9,7 @@ from __future__ import annotations
 from ...bound import ACTIVE
 from ...printable import printable
 from ...refusal import Refusal
-from ...stores.interface import THE_STORE, WAY_BACK, Finding
+from ...stores.interface import BOUND_CHANGE, THE_STORE, WAY_BACK, Finding
 from ..course import MIGRATE, RENAME, REVERSE, Course
 from ..facts import Findings, Service
 from .closed_store import check_closed_by_rollback, is_rolling_back, note_closed
@@ -115,7 +115,7 @@ def check_replication(service: Service, course: Course) -> Findings:
     direction, takes_lock = service.request.direction, course.changes_store or bool(course.turns)
     for finding in (Finding(**one) for one in service.store.get("replication") or []):
         of_way_back = finding.concerns == WAY_BACK
-        concerned = takes_lock and (not of_way_back or direction in (MIGRATE, REVERSE))
+        concerned = takes_lock and (finding.concerns not in (WAY_BACK, BOUND_CHANGE) or direction in (MIGRATE, REVERSE))
         deferred = of_way_back and (direction == MIGRATE or service.record.unfinished)
         if concerned and finding.code and not deferred:
             said.append(Refusal(finding.code, finding.found, finding.do))

@@ -42,6 +42,7 @@ from . import (
     publications as postgres_publications,
     punch as postgres_punch,
     record as postgres_record,
+    replayed_locks as postgres_replayed_locks,
     server as postgres_server,
     sessions as postgres_sessions,
     settings as postgres_settings,
@@ -150,8 +151,12 @@ class PostgresStore(Store):
 
     def hindrances(self) -> list[Finding]:
         def look(cursor) -> list[Finding]:
-            of_triggers = postgres_trial.findings(cursor, self._place(cursor).oid)
-            return of_triggers + postgres_settings.findings(cursor, self._login, self._service_settings)
+            place = self._place(cursor)
+            return [
+                *postgres_trial.findings(cursor, place.oid),
+                *postgres_settings.findings(cursor, self._login, self._service_settings),
+                *postgres_replayed_locks.findings(cursor, place, self._table),
+            ]
 
         return self._connection.read(look)
 

@@ -12,6 +12,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import (
     ANY_RUN,
+    BOUND_CHANGE,
     THE_STORE,
     WAY_BACK,
     Finding,
@@ -44,3 +45,12 @@ def test_what_hinders_a_way_back_refuses_only_one_that_can_wait(mode, direction,
     plan = plan_fleet(nodes, {"orders": store}, timelock, fleets.settings(direction=direction))["services"]["orders"]
     assert [one["found"] for one in plan["refusals"] if one["do"] == "Do."] == refused
     assert [note for note in plan["notes"] if note.endswith(" Do.")] == noted
+
+
+@pytest.mark.parametrize(("direction", "is_noted"), [("reverse", True), ("rename", False), ("migrate", False)])
+def test_what_a_change_of_the_bound_costs_is_noted_only_to_a_run_that_makes_one(direction, is_noted):
+    nodes = [fleets.node(number, look=fleets.look(number, "timelock")) for number in (1, 2, 3)]
+    store = fleets.invalidated(replication=[asdict(Finding(BOUND_CHANGE, "Reader.", "Do."))])
+    settings = fleets.settings(direction=direction, rename_to="sales" if direction == "rename" else None)
+    plan = plan_fleet(nodes, {"orders": store}, {"refusals": [], "namespaces": ["orders"]}, settings)
+    assert ("Reader. Do." in plan["services"]["orders"]["notes"]) == is_noted
