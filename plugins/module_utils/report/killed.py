@@ -54,6 +54,7 @@ def report_input_from_journal(lines: list[Line], terminal: Terminal | None = Non
     for name in (name for name, end in told["services"].items() if end["outcome"] == FAILED):
         typed = after_interruption([ServicePlan.of(services[name])], last["playbook"])
         told["services"][name].update(commands_of(typed, terminal.command_for))
+        told["services"][name]["interrupted"] = not _is_refusal(_last_line_of(lines, name))
     return {"plan": plan, "verdict": told, **settings, **ended_at}
 
 
@@ -62,10 +63,10 @@ def _recorded(lines: list[Line], service: ServicePlan, down: Result | None) -> R
     own = [line for line in lines if line["service"] == service.service]
     if ended(own, service).get("outcome", FAILED) != FAILED:
         return {"timelock_released": {"epoch": own[-1].get("epoch")}}
-    last = [line for line in own if line["step"] != PUT_BACK][-1]
-    refused = last["came"] == journal.REFUSED and "found" in last
+    last = _last_line_of(lines, service.service)
+    refused = _is_refusal(last)
     code = last["code"] if refused else "unexpected"
-    msg = f"{code}: {last['found']}" if refused else "The run was interrupted, or killed, in this step."
+    msg = f"{code}: {last['found']}" if refused else "The run was interrupted, or killed, in or just after this step."
     left = (
         f"told to stop, and not seen to serve again: {', '.join(down['nodes'])}"
         if down
@@ -76,6 +77,15 @@ def _recorded(lines: list[Line], service: ServicePlan, down: Result | None) -> R
         "timelock_left": {"words": left},
         "timelock_invalidated": {"accepted_unproven": _accepted(own)},
     }
+
+
+def _last_line_of(lines: list[Line], service: str) -> Line:
+    """Return the last line of the service's own steps, before any putting back."""
+    return [line for line in lines if line["service"] == service and line["step"] != PUT_BACK][-1]
+
+
+def _is_refusal(line: Line) -> bool:
+    return line["came"] == journal.REFUSED and "found" in line
 
 
 def _accepted(lines: list[Line]) -> str | None:

@@ -89,6 +89,8 @@ def _of_store(plan: ServicePlan) -> list:
 
 def _of_notes(plan: ServicePlan) -> list:
     said = [note[len(NOT_CHECKED) :] for note in plan.notes if note.startswith(NOT_CHECKED)]
+    # _of_store has said that one.
+    said = [one for one in said if not (plan.use_unseen and one.endswith(plan.use_unseen))]
     return [f"{one[0].upper()}{one[1:].rstrip('.')}." for one in said]
 
 

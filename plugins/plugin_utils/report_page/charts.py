@@ -34,17 +34,17 @@ def charts(end: dict, titles: dict) -> list:
     """
     if pygal is None or not end["steps"]:
         return []
-    zero = _zero(end["steps"])
+    zero = datetime.fromisoformat(find_zero_step(end["steps"])["began"])
     return [
         {"width": name, "numbers": _numbers(end, zero, width), "steps": _steps(end["steps"], titles, zero, width)}
         for name, width in WIDTHS.items()
     ]
 
 
-def _zero(steps: list) -> datetime:
-    """The start of the outage, or of the run if it stopped no node."""
+def find_zero_step(steps: list) -> dict:
+    """Return the step from whose beginning the seconds count: the run's first stop, or else its first step."""
     stops = [step for step in steps if step["step"] in STOPS]
-    return datetime.fromisoformat((stops or steps)[0]["began"])
+    return (stops or steps)[0]
 
 
 def _seconds(time: str, zero: datetime) -> float:

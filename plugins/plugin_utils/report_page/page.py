@@ -23,7 +23,7 @@ from ...module_utils.procedures import table as steps
 from ...module_utils.report.outage import Part
 from ...module_utils.report.unchecked import UNPROVABLE
 from . import words
-from .charts import SERIES, charts
+from .charts import SERIES, charts, find_zero_step
 from .words import Reported
 
 _REVERSE = "reverse.yml"
@@ -52,12 +52,15 @@ def page(report: dict) -> str:
     ]
     outcomes = [service["end"]["outcome"] for service in services]
     taken = [step for service in services for step in service["end"]["steps"]]
+    interrupted = [service["end"].get("interrupted") for service in services if service["end"]["failure"]]
     return environment.get_template("page.html.j2").render(
         report=report,
         services=services,
         began=min((step["began"] for step in taken), default=None),
         took=_took(taken, report["expected"]),
         headline=_headline(outcomes, report["playbook"]),
+        was_interrupted=any(interrupted),
+        has_cause=not (interrupted and all(interrupted)),
         numbers=SERIES,
         unprovable=UNPROVABLE,
     )
@@ -96,6 +99,7 @@ def _service(name: str, service: Reported, anchor: str, way_back: bool) -> dict:
         "facts": words.facts(service, way_back),
         "key_numbers": words.key_numbers(service, way_back),
         "outage": _outage(service),
+        "zero_step": find_zero_step(end["steps"])["step"] if end["steps"] else None,
         "caption": words.caption(service),
         "proofs": words.proofs(service),
         "charts": [

@@ -11,6 +11,7 @@ from typing import NamedTuple
 from ...module_utils.identity import Identity
 from ...module_utils.planning.course import GO_BACK, NEW_LIST, REHEARSE, RENAME, REVERSE, START
 from ...module_utils.planning.facts import ACCEPTED
+from ...module_utils.planning.nodes import HELD
 from ...module_utils.planning.outputs import verdict
 from ...module_utils.planning.service_plan import ServicePlan
 from ...module_utils.procedures.table import PUT_BACK, steps_of
@@ -42,7 +43,10 @@ _HOW_PUT_BACK = ("Serves as before the run", "its processes, their ports, and it
 
 _CONFIGURED_BEFORE = {"hold": "the node's own configuration", "configured": "held, with its configuration for TimeLock"}
 
-_STORE_NAMES = ("database", "keyspace", "cluster_name", "system_identifier")
+_STORE_TYPES = {"postgres": "PostgreSQL", "cassandra": "Cassandra"}
+_STORE_NAMES = {
+    "database": "database", "keyspace": "keyspace", "cluster_name": "cluster", "system_identifier": "system",
+}  # fmt: skip
 
 
 class Reported(NamedTuple):
@@ -66,11 +70,11 @@ def key_numbers(service: Reported, way_back: bool) -> list:
         # The operator's input may not be a number, in which case it was refused.
         given_out = end["fresh_before_start"] or (said if said and said.isdecimal() else None)
         return [("Bound made live", grouped(end["restored_to"])), ("Last from TimeLock", grouped(given_out))]
-    return [("TS", grouped(end["ts"])), ("First timestamp after", grouped(_first_after(end)))]
+    return [("TS", grouped(end["ts"])), ("Fresh timestamp after", grouped(_first_after(end)))]
 
 
 def _first_after(end: dict) -> str | None:
-    """The first timestamp that TimeLock gave out after it was above TS."""
+    """The timestamp with which this run first proved TimeLock to be above TS."""
     given = [proof["fresh_timestamp"] for proof in end["proofs"] if _forwarded(proof)]
     return given[0] if given else end["fresh_before_start"]
 
@@ -209,7 +213,7 @@ def facts(service: Reported, way_back: bool) -> list:
         ("AtlasDB client", service.plan.version or "not known", ""),
         ("Store", _store(service.plan.identity), ""),
         ("Standbys", "; ".join(map(_standby, service.end.get("standbys") or [])), ""),
-        ("Before the run", f"{service.status['state']}; {_modes(service.plan.modes)}", ""),
+        ("Before the run", f"{service.status['state']}; nodes' files: {_modes(service.plan.modes)}", ""),
     ]
     return [fact for fact in found if fact[1] != ""]
 
@@ -229,8 +233,8 @@ def _witnesses(service: Reported) -> str:
 
 
 def _store(identity: Identity) -> str:
-    names = [str(identity[key]) for key in _STORE_NAMES if key in identity]
-    return f"{identity['type']} {', '.join(names)}" if identity else "not read"
+    names = [f"{label} {identity[key]}" for key, label in _STORE_NAMES.items() if key in identity]
+    return ", ".join([_STORE_TYPES.get(identity["type"], identity["type"]), *names]) if identity else "not read"
 
 
 def _modes(modes: dict) -> str:
@@ -285,7 +289,7 @@ def _proof(service: Reported, proof: dict) -> dict:
         "sessions": lambda: (_seen(service), "no session but our own, and those named as no client"),
         "timelock": lambda: _timelock(service.end, proof),
         "serving": lambda: (_before_start(service, proof), _serving(proof)),
-    }.get(kind, lambda: (_present(proof), proof.get("detail", "–")))()
+    }.get(kind, lambda: (_present(service, proof), proof.get("detail", "–")))()
     view = service.plan.view or {"kind": STORE}
     return {"claim": claim, "how": how or _SESSIONS[view["kind"]], "before": before, "after": after}
 
@@ -310,7 +314,9 @@ def _timelock(end: dict, proof: dict) -> tuple:
     return grouped(earlier[-1] if earlier else None), grouped(proof["fresh_timestamp"])
 
 
-def _present(proof: dict) -> str:
+def _present(service: Reported, proof: dict) -> str:
+    if proof["kind"] == "hold" and service.plan.modes.get(proof["node"]) == HELD:
+        return "held already, by an earlier run"
     if proof["kind"] in _CONFIGURED_BEFORE:
         return _CONFIGURED_BEFORE[proof["kind"]]
     before = proof.get("before") or {}

@@ -383,7 +383,7 @@ def test_a_report_of_the_way_back_says_what_was_done_and_nothing_of_a_migration(
     for said in (f"{len(story.fleet.services)} services reversed", "Bound made live", "Its bound moves"):
         assert said in page, said
     assert page.count("Before held, with its configuration for TimeLock After ") == len(story.fleet.nodes)
-    for untrue in ("First timestamp after", "at or below TS", "not migrated", "counts for nothing", "on TimeLock,"):
+    for untrue in ("Fresh timestamp after", "at or below TS", "not migrated", "counts for nothing", "on TimeLock,"):
         assert untrue not in page, untrue
 
 

@@ -320,6 +320,7 @@ def _end(service: ServicePlan, voice: dict, times: dict) -> dict:
         "watched_seconds": None,
         "command": None,
         "other_command": None,
+        "interrupted": False,
         "turned_back": False,
         "accepted_unproven": _accepted(service, voice),
     }

@@ -120,7 +120,7 @@ def test_of_a_way_back_the_page_speaks_of_a_bound_made_live_and_not_of_a_migrati
         assert said in text, said
     for untrue in (
         "not migrated", "serve on TimeLock", "Serves on TimeLock", "TimeLock is above TS", "had ever been",
-        "at or below TS", "First timestamp after", "it counts for nothing",
+        "at or below TS", "Fresh timestamp after", "it counts for nothing",
     ):  # fmt: skip
         assert untrue not in text, untrue
 
@@ -374,3 +374,18 @@ def test_the_page_has_each_nodes_own_time_and_what_the_run_has_noticed(tmp_path)
     text = Page(page(report(tmp_path, lines))).text
     assert "orders-2 18:05:05.000 18:05:20.000 15.0 s orders-3 18:05:05.000 not again" in text
     assert "orders-1: Somebody else writes the Secret." in text
+
+
+def test_the_page_of_a_resumed_run_is_true_of_that_run(tmp_path):
+    plan, why = runs.plan(), "No node of it runs."
+    plan["services"]["orders"].update(
+        modes=dict.fromkeys(runs.NODES, "held"),
+        identity={"type": "cassandra", "keyspace": "users", "cluster_name": "cassandra"},
+        use_unseen=why,
+        notes=[f"not checked: whether the running service writes to this very store. {why}"],
+    )
+    text = Page(page(report(tmp_path, plan=plan))).text
+    assert "Seconds count from the beginning of this run's step 2/9 Hold, stop, prove offline." in text
+    assert "Store Cassandra, keyspace users, cluster cassandra " in text
+    assert "held already, by an earlier run" in text and "the node's own configuration" not in text
+    assert text.count("Whether the running service writes") == 1
