@@ -13,7 +13,7 @@ from ansible.utils.display import Display
 
 from ..module_utils.printable import printable
 from ..modules.say import ARGUMENT_SPEC
-from ..plugin_utils.output.last_screen import prints_like_the_default_callback
+from ..plugin_utils.output.last_screen import note_good_verdict, prints_like_the_default_callback
 
 
 class ActionModule(ActionBase):  # type: ignore[misc]
@@ -30,6 +30,9 @@ class ActionModule(ActionBase):  # type: ignore[misc]
             # Such a callback may print one JSON document, so it shows the result itself, as that of a debug task.
             return {**result, "_ansible_verbose_always": True}
         if params["lines"] and not self._task.no_log:
-            Display().display("\n".join(printable(part) for line in params["lines"] for part in line.split("\n")))
+            lines = [printable(part) for line in params["lines"] for part in line.split("\n")]
+            Display().display("\n".join(lines))
+            if params["is_good_verdict"]:
+                note_good_verdict(lines)
         # With -v the callback would print the lines again.
         return {**result, "_ansible_verbose_override": True}

@@ -253,7 +253,7 @@ class CallbackModule(CallbackBase):
         counts = {key: sum(host[key] for host in hosts) for key in ("changed", "failures", "unreachable")}
         told = {"changed": counts["changed"], "failed": counts["failures"], "unreachable": counts["unreachable"]}
         said = " ".join(f"{key}={count}" for key, count in told.items() if count or key == "changed")
-        self._say(f"== {said} over {len(hosts)} hosts")
+        self._say(f"== {said} over {len(hosts)} {'host' if len(hosts) == 1 else 'hosts'}")
 
 
 def _reason(told: dict) -> list:

@@ -218,7 +218,7 @@ EXAMPLES = r"""
     store: "{{ store }}"
   register: bound
 
-- name: Refuse unless every node is held, and gone
+- name: Check that every node is held, and gone
   atlasdb.timelock.handover_check:
     that: nodes
     nodes: [orders-1, orders-2, orders-3]

@@ -59,7 +59,7 @@ EXAMPLES = r"""
     playbook: migrate.yml
     verdict: "{{ plan | atlasdb.timelock.run_verdict(hostvars, journal, ansible_check_mode) }}"
 
-- name: Write the reports of runs that were killed
+- name: Write any report that an earlier run still owes
   atlasdb.timelock.handover_report:
     directory: /var/log/timelock-reports
 """

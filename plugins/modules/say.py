@@ -18,6 +18,11 @@ options:
     type: list
     elements: str
     required: true
+  is_good_verdict:
+    description: Whether the lines end a run in which no service has failed. They are then repeated below the recap.
+    type: bool
+    default: false
+    version_added: 0.6.0
 extends_documentation_fragment:
   [atlasdb.timelock.attributes, atlasdb.timelock.roles_only, atlasdb.timelock.attributes.read_only]
 """
@@ -39,7 +44,10 @@ msg:
 
 from ansible.module_utils.basic import AnsibleModule
 
-ARGUMENT_SPEC = {"lines": {"type": "list", "elements": "str", "required": True}}
+ARGUMENT_SPEC = {
+    "lines": {"type": "list", "elements": "str", "required": True},
+    "is_good_verdict": {"type": "bool", "default": False},
+}
 
 
 def main() -> None:

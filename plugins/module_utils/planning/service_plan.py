@@ -286,7 +286,7 @@ class FleetPlan(TypedDict):
 
 
 class Expected(TypedDict):
-    """The ``outage_seconds`` by service, the ``run_seconds`` from first step to last, and the same in ``lines``."""
+    """The ``outage_seconds`` by service, the ``run_seconds`` from first step to last, and ``lines`` on the run."""
 
     outage_seconds: dict[str, float]
     run_seconds: float | None

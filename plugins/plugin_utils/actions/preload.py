@@ -20,6 +20,7 @@ from ansible.plugins.loader import filter_loader, test_loader
 
 from .. import ansible_insides as insides
 from ..output.call_secrets import hide_on_screen
+from ..output.skipped_tasks import hide_skipped_tasks
 from .shared_code import SharedCode
 
 _PLUGINS = "ansible_collections.atlasdb.timelock.plugins"
@@ -35,6 +36,7 @@ def preload(*plugins: str) -> None:
     # From here on, a signal gives the run a last screen.
     import_module(f"{_PLUGINS}.plugin_utils.output.last_screen")
     hide_on_screen()
+    hide_skipped_tasks()
     # One of Ansible, one of Jinja and one of ours: for each, Ansible loads all that are beside it.
     for name in ("default", "list", "atlasdb.timelock.server_urls"):
         filter_loader.get(name)

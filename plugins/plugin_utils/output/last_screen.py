@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The final message of a failed run, below Ansible's recap: how its services are, and what to type.
+"""The final message of a run, below Ansible's recap: how its services are, and after a failure what to type.
 
 Ansible loads a playbook's actions in its main process, then forks a worker for each task. A worker notes in shared
 memory each line of the journal, and later the verdict's last screen, which the main process prints when it ends. After
@@ -23,7 +23,7 @@ from ansible import constants
 from ansible.plugins.loader import callback_loader
 from ansible.utils.display import Display
 
-from ...module_utils.planning.outputs.failed_services import after_interruption
+from ...module_utils.planning.outputs.failed_services import LINES, after_interruption
 from ...module_utils.planning.outputs.status import STATUS
 from ...module_utils.planning.service_plan import ServicePlan
 from ...module_utils.printable import printable
@@ -58,6 +58,13 @@ def note_verdict(screen: list[str]) -> None:
     _remember({"screen": screen})
 
 
+def note_good_verdict(lines: list[str]) -> None:
+    """Remember the ``lines`` of a verdict in which no service has failed, or the last ones that fit on a screen."""
+    more = len(lines) - LINES
+    above = [f"No service has failed. The verdict has {more + 1} more lines, above the recap."]
+    _remember({"good": lines if more <= 0 else [*above, *lines[more + 1 :]]})
+
+
 def note_servers_lock(is_held: bool) -> None:
     """Remember whether the run has the lock of TimeLock's servers, without which it changes none."""
     _remember({"servers": is_held})
@@ -85,6 +92,9 @@ def _say(was_interrupted: bool) -> None:
     # Another callback has shown the verdict in its own way, which may be one JSON document.
     elif noted.get("screen") and prints_like_the_default_callback():
         _show(noted["screen"])
+    elif noted.get("good"):
+        with contextlib.suppress(OSError, RuntimeError):
+            Display().display("\n".join(noted["good"]), color=constants.COLOR_OK)
     elif noted.get("servers") and was_interrupted:
         _show(servers_message(called_playbook()))
     elif not noted and was_interrupted and (playbook := called_playbook()):

@@ -32,6 +32,7 @@ WAITS = {
     "timestamp_invalidate": ("the store to invalidate the old timestamp service", ()),
     "timestamp_open": ("the store to open for the client's own migration", ()),
     "timestamp_restore": ("the store to raise the bound", ()),
+    "wait_steady": ("the nodes to have served for long enough", ("timelock_to_read.seconds",)),
 }
 """For each module: what its task waits for, and the time limit in seconds.
 

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # A killed run cannot write its report, and no other playbook is sure to run after it.
-- name: Write the reports of runs that were killed
+- name: Write any report that an earlier run still owes
   atlasdb.timelock.handover_report:
     directory: "{{ timelock_reports }}"
   register: timelock_killed

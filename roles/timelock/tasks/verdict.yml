@@ -34,24 +34,9 @@
   vars:
     timelock_run_failed: "{{ timelock_verdict.not_migrated | length > 0 }}"
 
-- name: Fail the hosts of services that are not migrated
-  when: timelock_verdict.not_migrated | length > 0
-  # One host skips for all, which saves two processes for each other one. Ansible evaluates this before any `when`,
-  # so also where the verdict is skipped and there is no plan.
+- name: Set the exit status by the verdict
+  ansible.builtin.include_tasks: ending/fail_hosts.yml
+  # One host skips for all, which saves a process for each other one. Ansible evaluates this before any `when`, so also
+  # where the verdict is skipped and there is no plan.
   run_once: "{{ timelock_verdict.not_migrated | default([]) | length == 0 }}"
-  block:
-    # All nodes of such a service fail, and one of them says why.
-    - name: Fail the hosts that another node speaks for
-      ansible.builtin.fail:
-        msg: Another node of this service says why, below.
-      vars:
-        timelock_said_below: true
-        timelock_its_nodes: "{{ timelock_first_plan.services[atlasdb_service_name].nodes }}"
-      when:
-        - atlasdb_service_name | default('') in timelock_verdict.not_migrated
-        - inventory_hostname in (timelock_its_nodes | select('in', ansible_play_hosts) | list)[1:]
-
-    - name: Fail the hosts of every service that is not migrated
-      ansible.builtin.fail:
-        msg: "{{ timelock_verdict.failures[atlasdb_service_name] | join('\n') }}"
-      when: atlasdb_service_name | default('') in timelock_verdict.not_migrated
+  when: timelock_verdict.not_migrated | length > 0

@@ -131,7 +131,7 @@ def test_a_run_that_is_interrupted_names_each_service_that_is_down(story):
 
 
 def test_the_plan_says_how_long_it_will_take_by_what_earlier_services_took_and_the_report_compares(story):
-    assert "Expected outage: " in story.interrupted.output
+    assert "will be down for about " in story.interrupted.output
     outage = story.report["services"][story.others[1].name]["end"]["expected_seconds"]
     measured = story.failed.report["services"][story.plain.name]["end"]["outage_seconds"]
     # One more service at a time, or one less, makes at most twice or half of it.

@@ -161,7 +161,7 @@ def test_the_way_back_finds_an_idle_client_of_timelock_while_the_nodes_can_still
         (service,) = services.services
         services.set(timelock_quiet_seconds=15)
         services.migrate()
-        moment = "before-quiet_stop-Refuse-while-somebody-uses-the-store-or-takes-timestamps-of-TimeLock"
+        moment = "before-quiet_stop-Check-that-nobody-uses-the-store-or-takes-timestamps-of-TimeLock"
 
         def asked() -> int:
             targets = [call["target"] for call in lab.timelock.requests()]

@@ -220,7 +220,7 @@ class Run(Interpreter):
         self.reported_verdict = arguments.get("verdict")
         return {}
 
-    def _pause(self, _host, arguments):
+    def _wait_steady(self, _host, arguments):
         self.world.pass_time(arguments["seconds"])
         return {}
 

@@ -139,7 +139,7 @@ def test_one_that_uses_it_only_now_and_then_is_noticed_before_the_bound_is_live(
 @pytest.mark.long("cassandra")
 def test_one_that_is_idle_is_looked_for_until_it_takes_its_next_where_cassandra_does_not_show_it(lab, tmp_path):
     """Another service may connect from the same address. The service goes on with TimeLock."""
-    looking = "Refuse while somebody uses the store, or takes timestamps of TimeLock"
+    looking = "Check that nobody uses the store, or takes timestamps of TimeLock"
     with fleet(lab, tmp_path, 1, stores=(CASSANDRA,)) as services:
         (service,) = services.services
         services.migrate()

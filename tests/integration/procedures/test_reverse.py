@@ -26,8 +26,8 @@ __all__ = ["lab"]
 MARGIN = 10_000_000
 CYCLES = 3
 
-LOOKING = "Refuse while somebody uses the store, or takes timestamps of TimeLock"
-STARTED = moment_of("before", "reverse_start_others", "Refuse to call it done unless every node serves")
+LOOKING = "Check that nobody uses the store, or takes timestamps of TimeLock"
+STARTED = moment_of("before", "reverse_start_others", "Check that every node serves")
 
 PROOF_SECONDS = 30
 """More than it takes from a proof until what it is for."""
@@ -182,7 +182,7 @@ def test_a_way_back_whose_nodes_were_long_in_stopping_and_in_starting_proves_aga
 @pytest.mark.long("kills")
 @pytest.mark.kills_at("Switch the configuration, start the node, and prove that it serves")
 def test_a_way_back_that_is_killed_when_it_has_seen_again_that_the_nodes_serve_is_finished_by_the_next(lab, tmp_path):
-    seen_again = moment_of("before", "reverse_start_others", "Refuse to call it done unless every node serves still")
+    seen_again = moment_of("before", "reverse_start_others", "Check that every node serves still")
     with fleet(lab, tmp_path, 2) as services:
         services.set(timelock_max_proof_age=PROOF_SECONDS, timelock_quiet_seconds=1)
         services.migrate()

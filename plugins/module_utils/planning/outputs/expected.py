@@ -111,7 +111,7 @@ def expected_times(
     queue = (own.whole for own in times.values())
     run = sum(_wave_seconds(islice(queue, size), batches["at_once"]) for size in waves)
     outages = {name: times[name].outage for name in alone}
-    return {"outage_seconds": outages, "run_seconds": round(run, 1), "lines": [*_lines(outages, run, now), *assumed]}
+    return {"outage_seconds": outages, "run_seconds": round(run, 1), "lines": [_describe_run(run, now), *assumed]}
 
 
 def _estimates(
@@ -238,11 +238,6 @@ def _wave_seconds(services: Iterable[float], at_once: int) -> float:
     return max(free)
 
 
-def _lines(outages: Mapping[str, float], run: float, now: datetime) -> list[str]:
-    longest_first = sorted(outages, key=outages.__getitem__, reverse=True)
-    alike = grouped((format_duration(outages[name]), name) for name in longest_first)
-    end = now + timedelta(seconds=run)
-    return [
-        *(f"Expected outage: {duration} for {', '.join(names)}." for duration, names in alike.items()),
-        f"Expected run: {format_duration(run)}. If it begins now, it ends at {end:%H:%M} UTC.",
-    ]
+def _describe_run(seconds: float, now: datetime) -> str:
+    end = now + timedelta(seconds=seconds)
+    return f"Expected run: {format_duration(seconds)}. If it begins now, it ends at {end:%H:%M} UTC."

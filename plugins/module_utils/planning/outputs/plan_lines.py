@@ -13,6 +13,7 @@ from ..course import MIGRATE, MOVES, REFUSED
 from ..grouping import grouped
 from ..nodes import FleetNode
 from ..service_plan import FleetPlan, PlanResult, RunPlan, service_plans
+from .stops import describe_stops
 from .table import table
 
 
@@ -49,6 +50,8 @@ def plan_lines(
     lines, services = list(plan["table"]), service_plans(plan["services"])
     if at_once > 1:
         lines.append(f"Each service goes through its steps by itself, {at_once} at a time.")
+    if not plan["refused"]:
+        lines += describe_stops(services, plan["expected"]["outage_seconds"])
     lines += [*plan["expected"]["lines"], *plan["rehearsal_lines"]]
     if widest > forks:
         lines.append(

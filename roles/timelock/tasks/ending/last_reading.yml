@@ -4,8 +4,9 @@
 ---
 # Reads the services as status.yml does. All that the verdict says of nodes, store and TimeLock comes from here.
 - name: Wait until the nodes have served for long enough
-  ansible.builtin.pause:
+  atlasdb.timelock.wait_steady:
     seconds: "{{ timelock_to_read.seconds }}"
+  run_once: true
   when: timelock_to_read.seconds > 0
 
 - name: Note the nodes that Ansible has dropped from the run  # noqa: var-naming[no-role-prefix] (the role atlasdb's)

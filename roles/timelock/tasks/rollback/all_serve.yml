@@ -4,7 +4,7 @@
 ---
 - name: See that all nodes serve
   block:
-    - name: Refuse to call it done unless every node serves
+    - name: Check that every node serves
       atlasdb.timelock.handover_step:
         step: reverse_start_others
       delegate_to: "{{ timelock_delegate }}"

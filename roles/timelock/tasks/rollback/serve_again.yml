@@ -9,7 +9,7 @@
     # The hook has already run.
     atlasdb_after_start_tasks: ""
 
-- name: Refuse to call it done unless every node serves still
+- name: Check that every node serves still
   atlasdb.timelock.handover_step:
     step: reverse_start_others
   delegate_to: "{{ timelock_delegate }}"

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Refuse unless every node is held, and gone
+- name: Check that every node is held, and gone
   atlasdb.timelock.handover_step:
     step: gone
   delegate_to: "{{ timelock_delegate }}"

@@ -15,7 +15,7 @@
       ansible.builtin.import_tasks: failure/note.yml
 
 # The others would stop for nothing. And a host that its hook has taken out of the play cannot put them back.
-- name: Refuse to hold a node while another one of its service has failed, or is lost
+- name: Check that every node is ready to be held
   atlasdb.timelock.handover_check:
     that: nodes
     nodes: "{{ timelock_failed_hooks | map('first') | list + timelock_lost_nodes }}"

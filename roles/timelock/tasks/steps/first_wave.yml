@@ -17,7 +17,7 @@
         tasks_from: see.yml
         rolespec_validate: false
 
-    - name: Refuse to go on unless every node serves still
+    - name: Check that every node still serves
       atlasdb.timelock.handover_step:
         step: steady
       when: timelock_is_coordinator

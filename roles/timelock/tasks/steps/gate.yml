@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # These hold for the whole wave. As variables of the role, every task would work them out again.
-- name: Count earlier failures, and keep the service's settings
+- name: See whether the service may begin, and keep its settings
   ansible.builtin.set_fact:
     timelock_has_begun: >-
       {{ timelock_planned_way == timelock_way

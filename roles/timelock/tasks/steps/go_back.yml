@@ -4,7 +4,7 @@
 ---
 - name: Start the nodes as before
   block:
-    - name: Refuse unless the held nodes are gone, and the service can be put back
+    - name: Check that the held nodes are gone, and the service can be put back
       atlasdb.timelock.handover_step:
         step: go_back
       delegate_to: "{{ timelock_delegate }}"

@@ -88,7 +88,7 @@
         - timelock_reads_log
         - timelock_next_nodes is falsy
 
-    - name: Refuse to start the others unless it has migrated as we would have
+    - name: Check that it has migrated as we would have
       atlasdb.timelock.handover_check:
         that: migrated_itself
         plan: "{{ timelock_known.plan }}"

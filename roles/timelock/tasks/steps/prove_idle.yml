@@ -4,7 +4,7 @@
 ---
 - name: See that nobody else uses the store or TimeLock
   block:
-    - name: Refuse while somebody uses the store, or takes timestamps of TimeLock
+    - name: Check that nobody uses the store, or takes timestamps of TimeLock
       atlasdb.timelock.handover_step:
         step: quiet_stop
       delegate_to: "{{ timelock_delegate }}"

@@ -9,7 +9,7 @@
       vars: {timelock_store_wait: "{{ timelock_known.session_wait }}"}
       when: timelock_needs_all
 
-    - name: Refuse to start anything unless the new namespace is above the old one, which nobody uses
+    - name: Check that the new namespace is above the old one, which nobody uses
       atlasdb.timelock.handover_step:
         step: rename_read_back
       delegate_to: "{{ timelock_delegate }}"

@@ -4,12 +4,18 @@
 ---
 - name: Restart one node
   block:
+    # Shows the step's title before the start is waited for. An include would too, but is loaded during the outage.
+    - name: "{{ timelock_title }}"
+      atlasdb.timelock.say:
+        lines: []
+      run_once: true
+
     - name: Switch and start the first node
       ansible.builtin.import_tasks: steps/start_node.yml
       when: timelock_starts_first
 
     # Waits until the namespace moves by more than our own calls.
-    - name: "{{ timelock_title }}"
+    - name: See whether it takes timestamps from TimeLock
       atlasdb.timelock.handover_step:
         step: restart_first
       delegate_to: "{{ timelock_delegate }}"

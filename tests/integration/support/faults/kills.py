@@ -138,13 +138,13 @@ STEP = "handover_step"
 """The module of a whole step, which says what effects that has, and can have no others."""
 
 HARMLESS = (
-    "debug", "fail", "pause", "set_fact", "set_stats", "import_role", "include_role", "import_tasks", "include_tasks",
+    "debug", "fail", "set_fact", "set_stats", "import_role", "include_role", "import_tasks", "include_tasks",
 )  # fmt: skip
 """Modules of Ansible's own that change nothing outside a run."""
 
 LOOKS = (
     "client_config_info", "fleet_plan", "handover_check", "kvs_sessions_info", "kvs_sockets_info", "node_info",
-    "node_facts", "say", "timelock_info", "timestamp_info",
+    "node_facts", "say", "timelock_info", "timestamp_info", "wait_steady",
 )  # fmt: skip
 """Modules of the collection that change nothing, and say so in their documentation."""
 
@@ -341,7 +341,7 @@ def kill_around_what_is_done_again(
         kill(services, "migrate.yml", shut_out, meanwhile=late)
 
     fence(timelock_max_proof_age=STOP_SECONDS)
-    with services.paused(moment_of("before", "stop", "Refuse unless every node is held, and gone")) as run:
+    with services.paused(moment_of("before", "stop", "Check that every node is held, and gone")) as run:
         time.sleep(STOP_SECONDS)
     assert run.ok, run.tail
     services.assert_migrated()

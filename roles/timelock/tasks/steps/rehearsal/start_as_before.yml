@@ -4,7 +4,7 @@
 ---
 - name: Start the nodes as before
   block:
-    - name: Refuse unless every hold has held, and the store is as it was
+    - name: Check that every hold has held, and the store is as it was
       atlasdb.timelock.handover_step:
         step: as_before
       delegate_to: "{{ timelock_delegate }}"

@@ -8,7 +8,7 @@
     tasks_from: see.yml
     rolespec_validate: false
 
-- name: Refuse to stop a node that serves while another one does not
+- name: Check that the other nodes serve before one stops
   atlasdb.timelock.handover_step:
     step: turn
     turn: "{{ timelock_turn }}"

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import last_screen
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.last_screen import (
     interruption_message,
     servers_message,
@@ -104,3 +105,15 @@ def test_a_run_that_has_left_nothing_unfinished_sends_to_the_status(lines):
 def test_an_outage_that_began_in_an_earlier_run_is_not_dated_by_this_one():
     again = [line(1, "o-1", "stop", "begun"), line(2, "o-1", "stop", "unchanged")]
     assert "since an earlier run: o-1" in interruption_message(again, "migrate.yml")[1]
+
+
+@pytest.mark.parametrize(
+    ("services", "first"),
+    [(20, "s0: migrated"), (1000, "No service has failed. The verdict has 981 more lines, above the recap.")],
+)
+def test_a_good_verdict_is_repeated_as_far_as_it_fits_on_a_screen(monkeypatch, capsys, services, first):
+    monkeypatch.setattr(last_screen, "_NOTE", bytearray(1 << 16))
+    last_screen.note_good_verdict([*(f"s{number}: migrated" for number in range(services)), "The report"])
+    last_screen._say(False)
+    shown = capsys.readouterr().out.splitlines()
+    assert (len(shown), shown[0], shown[-1]) == (21, first, "The report")

@@ -1,0 +1,31 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Wait while the nodes that a run has started must stay up."""
+
+from __future__ import annotations
+
+import time
+from typing import Any
+
+from ansible.plugins.action import ActionBase
+from ansible.utils.display import Display
+
+from ..modules.wait_steady import ARGUMENT_SPEC
+from ..plugin_utils.output.last_screen import prints_like_the_default_callback
+
+
+class ActionModule(ActionBase):  # type: ignore[misc]
+    """See the module's documentation."""
+
+    _requires_connection = False
+    _supports_async = False
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        result = super().run(tmp, task_vars)
+        _validated, params = self.validate_argument_spec(ARGUMENT_SPEC)
+        if prints_like_the_default_callback():
+            Display().display(f"The nodes are read again in {params['seconds']} s (timelock_steady_seconds).")
+        time.sleep(params["seconds"])
+        return {**result, "changed": False}

@@ -1,0 +1,44 @@
+#!/usr/bin/python
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: wait_steady
+short_description: For the roles only. Wait while started nodes must stay up
+version_added: 0.6.0
+description:
+  - Waits on the controller. It says for how long only with Ansible's default callback and those derived from it, while
+    M(ansible.builtin.pause) would print into the output of any callback.
+options:
+  seconds:
+    description: How long to wait.
+    type: int
+    required: true
+extends_documentation_fragment:
+  [atlasdb.timelock.attributes, atlasdb.timelock.roles_only, atlasdb.timelock.attributes.read_only]
+"""
+
+EXAMPLES = r"""
+- name: Wait until the nodes have served for long enough
+  atlasdb.timelock.wait_steady:
+    seconds: 30
+  run_once: true
+"""
+
+RETURN = r""" # """
+
+from ansible.module_utils.basic import AnsibleModule
+
+ARGUMENT_SPEC = {"seconds": {"type": "int", "required": True}}
+
+
+def main() -> None:
+    """Say that this file is documentation: the action of the same name does the work."""
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
+    module.fail_json(msg="atlasdb.timelock.wait_steady is an action, and runs from a playbook's task only.")
+
+
+if __name__ == "__main__":
+    main()

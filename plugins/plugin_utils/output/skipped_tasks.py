@@ -1,0 +1,74 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Keep the collection's skipped tasks, includes and set_facts out of the output of Ansible's default callback.
+
+Most tasks of a run are for a failure or an option, and are skipped. Their lines would bury the steps, and their names
+would alarm. A playbook cannot set display_skipped_hosts or display_ok_hosts, and these would hide the tasks of hooks
+and of other plays too. So the callback's public methods are wrapped. Other callbacks, and the recap, get every task.
+"""
+
+from __future__ import annotations
+
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+from ansible import constants
+from ansible.playbook.task import Task
+from ansible.plugins.loader import callback_loader
+from ansible.utils.display import Display
+
+_SKIPPED, _OK = "display_skipped_hosts", "display_ok_hosts"
+_ROOT = Path(__file__).parents[3]
+_FOLDERS = tuple(
+    f"{root / folder}/"
+    for root in (_ROOT, _ROOT.resolve())
+    for folder in ("playbooks", "roles/timelock", "roles/atlasdb")
+)
+_PRINTING = ("atlasdb.timelock.say", "atlasdb.timelock.wait_steady")
+
+
+@cache
+def hide_skipped_tasks() -> None:
+    """Hide them from now on, unless the call has -v or sets those options itself. For the run's main process."""
+    callback = callback_loader.get(constants.DEFAULT_STDOUT_CALLBACK, class_only=True)
+    if callback and vars(callback).get("CALLBACK_NAME") == "default" and not Display().verbosity:
+        _wrap_methods(callback)
+
+
+def _wrap_methods(callback: Any) -> None:
+    """Make the options read as false during the collection's tasks. Ansible then shows a name with its first result."""
+    start_task, start_handler = callback.v2_playbook_on_task_start, callback.v2_playbook_on_handler_task_start
+    show_include, get_option = callback.v2_playbook_on_include, callback.get_option
+    switched_off: list[str] = []
+
+    def on_task_start(self: Any, task: Task, is_conditional: bool) -> None:
+        switched_off.clear()
+        switched_off.extend([name for name in _options_off(task) if self.get_option_and_origin(name)[1] == "default"])
+        start_task(self, task, is_conditional)
+
+    def on_handler_start(self: Any, task: Task) -> None:
+        switched_off.clear()
+        start_handler(self, task)
+
+    def on_include(self: Any, included_file: object) -> None:
+        if _SKIPPED not in switched_off:
+            show_include(self, included_file)
+
+    def get_option_for_task(self: Any, name: str, *args: Any, **kwargs: Any) -> Any:
+        return False if name in switched_off else get_option(self, name, *args, **kwargs)
+
+    callback.v2_playbook_on_task_start = on_task_start
+    callback.v2_playbook_on_handler_task_start = on_handler_start
+    callback.v2_playbook_on_include = on_include
+    callback.get_option = get_option_for_task
+
+
+def _options_off(task: Task) -> list[str]:
+    """Return the options to switch off for ``task``. One that prints lines itself needs its name above them."""
+    prints_lines = task.action in _PRINTING and task.args.get("lines") != []
+    if prints_lines or not task.get_path().startswith(_FOLDERS):
+        return []
+    return [_SKIPPED, _OK] if task.action == "ansible.builtin.set_fact" else [_SKIPPED]

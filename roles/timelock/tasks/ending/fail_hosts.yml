@@ -1,0 +1,19 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# All nodes of such a service fail, and one of them says why.
+- name: Fail the hosts that another node speaks for
+  ansible.builtin.fail:
+    msg: Another node of this service says why, below.
+  vars:
+    timelock_said_below: true
+    timelock_its_nodes: "{{ timelock_first_plan.services[atlasdb_service_name].nodes }}"
+  when:
+    - atlasdb_service_name | default('') in timelock_verdict.not_migrated
+    - inventory_hostname in (timelock_its_nodes | select('in', ansible_play_hosts) | list)[1:]
+
+- name: Fail the hosts of every service that is not migrated
+  ansible.builtin.fail:
+    msg: "{{ timelock_verdict.failures[atlasdb_service_name] | join('\n') }}"
+  when: atlasdb_service_name | default('') in timelock_verdict.not_migrated
