@@ -124,6 +124,15 @@ def test_a_trial_gives_way_to_a_transaction_of_the_service(world, database):
     assert not result.get("failed") and "not checked" in result["cautions"] and "lock timeout" in result["cautions"]
 
 
+@real
+def test_a_trial_takes_no_exclusive_lock_on_a_server_that_does_not_list_its_readers(world, database):
+    run = begun(world, "migrate", "prepare")
+    database.run_as_superuser("CREATE FUNCTION aurora_version() RETURNS text LANGUAGE sql AS 'SELECT 1::text'")
+    database.session(autocommit=False).execute("TABLE _timestamp")
+    result = trial_of(run)
+    assert not result.get("failed") and not result["cautions"]
+
+
 def test_a_trial_leaves_no_change_and_no_lock_even_if_its_client_hangs_and_commits(database, opened, monkeypatch):
     connection, seen = opened(database.kvs)._connection, []
 

@@ -18,6 +18,7 @@ from . import publications as postgres_publications
 from .connection import ANSWER_SECONDS, as_itself
 from .standbys import Standbys, read_standbys
 from .table import Place
+from .withheld import value_of
 
 if TYPE_CHECKING:
     from psycopg import Cursor
@@ -32,9 +33,10 @@ def may_be_replayed(cursor: Cursor) -> bool:
     The server does not list a standby that reads its archive, nor Aurora's readers, which share its storage.
     """
     standbys = _read_as_login(cursor)
-    cursor.execute("SELECT current_setting('archive_mode') <> 'off' OR to_regproc('aurora_version') IS NOT NULL")
-    ((may_hide_some,),) = cursor.fetchall()
-    return may_hide_some or not standbys.listed or any(one.replays for one in standbys.followers)
+    if not standbys.listed or any(one.replays for one in standbys.followers):
+        return True
+    is_aurora = "EXISTS (SELECT FROM pg_proc WHERE proname = 'aurora_version')"
+    return value_of(cursor, f"SELECT current_setting('archive_mode') <> 'off' OR {is_aurora}") is not False
 
 
 def findings(cursor: Cursor, place: Place, name: str) -> list[Finding]:

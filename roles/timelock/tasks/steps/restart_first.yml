@@ -5,10 +5,11 @@
 - name: Restart one node
   block:
     # Shows the step's title before the start is waited for. An include would too, but is loaded during the outage.
-    - name: "{{ timelock_title }}"
+    - name: "{{ timelock_title }}"  # noqa: ignore-errors (an error of a run_once task would fail the whole wave)
       atlasdb.timelock.say:
         lines: []
       run_once: true
+      ignore_errors: true
 
     - name: Switch and start the first node
       ansible.builtin.import_tasks: steps/start_node.yml
