@@ -13,6 +13,10 @@ from typing import Any
 from ..refusal import Refusal
 
 _CAUSES = (
+    (
+        r"does not provide a TTY",
+        "That become method needs a terminal: add -tt to ssh_args in ansible.cfg, or choose another method.",
+    ),
     (r"is undefined|has no attribute", "Define that variable in the inventory, or correct its name."),
     (
         r"interpreter|python version|no start of json",
@@ -27,12 +31,8 @@ _CAUSES = (
 )
 """Patterns in Ansible's message, with their advice. The first match counts."""
 
-_NO_TERMINAL = re.compile(r"must have a tty")
-"""What sudo prints, which Ansible reports as a module's output that is no JSON."""
-_REQUIRETTY = (
-    "sudo wants a terminal on that host (requiretty). Put 'Defaults:LOGIN !requiretty' into its sudoers, with Ansible's"
-    " login, or set timelock_pipelining to false."
-)
+BECOME_ADVICE = "become_advice"
+"""The key of a result whose become has failed. plugin_utils/actions/become.py has named the cause in its message."""
 
 _BECOME_TIMED_OUT = re.compile(r"(?:Timeout \((\d+)s\)|Timed out) waiting for (?:privilege escalation|become)")
 """Ansible calls such a host unreachable."""
@@ -60,8 +60,8 @@ def unread_host(name: str, result: Mapping[str, Any]) -> Refusal:
     if result.get("code"):
         return Refusal(result["code"], f"{name}: {result['found']}", result["do"])
     said = result.get("msg", "no reason given").rstrip(".")
-    if silence := become_silence(result):
-        return Refusal("node-unreachable", f"{name}: {silence}.", advice_for(result))
+    if of_become := said if result.get(BECOME_ADVICE) else become_silence(result):
+        return Refusal("node-unreachable", f"{name}: {of_become}.", advice_for(result))
     what = "cannot be reached" if result.get("unreachable") else "could not be looked at"
     return Refusal("node-unreachable", f"{name} {what}: {said}.", advice_for(result))
 
@@ -76,8 +76,8 @@ def become_silence(result: Mapping[str, Any]) -> str | None:
 def advice_for(result: Mapping[str, Any]) -> str:
     """The advice for the ``result`` of a task that failed without a code."""
     said = str(result.get("msg", ""))
-    if _NO_TERMINAL.search(f"{said} {result.get('module_stderr')} {result.get('module_stdout')}"):
-        return _REQUIRETTY
+    if result.get(BECOME_ADVICE):
+        return str(result[BECOME_ADVICE])
     if become_silence(result):
         return _SLOW_BECOME
     causes, otherwise = (_ALIVE, _REACH) if result.get("unreachable") else (_CAUSES, _MEND)

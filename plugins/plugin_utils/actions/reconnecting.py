@@ -8,36 +8,39 @@ Every module of the collection reads before it acts, so it may be repeated. A us
 therefore go on the connection of one task, and not into the variables of a play.
 
 Ansible's own retries repeat a call after any error, also after a wrong password, until the account is locked. So the
-retries are made here, and a password that a host has refused is not sent to it again in that run.
+retries are made here, and a password that a host has refused is not sent to it again in that run. become.py tells
+whether one was sent to become, and why that has failed.
 """
 
 from __future__ import annotations
 
 import contextlib
 import hashlib
+import json
 import re
 import time
 from collections.abc import Callable, Mapping
 from functools import partial
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from ansible import constants
-from ansible.errors import AnsibleConnectionFailure, AnsibleError
+from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure, AnsibleError
 from ansible.plugins.action import ActionBase
 from ansible.plugins.connection import ConnectionBase
 
+from ...module_utils.planning.ansible_errors import BECOME_ADVICE
 from ..output.call_secrets import note_secrets
+from .become import BecomeFailure, BecomeWatch, has_password, is_used_by
 
 RETRIES = 3
 """As in Ansible, the pauses before them are 0, 1 and 3 s."""
 _LONGEST_PAUSE = 30
 KEEPALIVE = "-o ServerAliveInterval=10 -o ServerAliveCountMax=3"
 """Without it, ssh waits for hours for the answer of a host that is cut off."""
-_WRONG_FOR_BECOME = re.compile(r"Incorrect \w+ password|Duplicate become password")
-_NONE_FOR_BECOME = re.compile(r"Missing \w+ password")
 _DENIED = re.compile(r"Permission denied( \(|, please)|Too many authentication|incorrect (\w+/)?password")
-_NO_PROMPT = "waiting for privilege escalation"
+_OF_BECOME = re.compile(r"(Incorrect|Missing) \S+ password|waiting for (privilege escalation|become)")
+"""Ansible's errors about become, over ssh and on the controller."""
 _UNTOLD = "censored due to no log"
 
 
@@ -48,7 +51,7 @@ class Reconnecting(ActionBase):  # type: ignore[misc]
         connection, variables = self._connection, task_vars or {}
         note_secrets(connection, variables)
         # Reading the variables of localhost takes time, and matters only with a password.
-        has_any = _has_password(connection) or _has_become_password(connection)
+        has_any = _has_password(connection) or has_password(connection.become)
         retries, has_plan = 0, has_any and "timelock_plan" in variables["hostvars"]["localhost"]
         if connection.transport == "ssh" and connection.has_option("reconnection_retries"):
             # ssh takes the first value of an option, and these arguments come last.
@@ -68,42 +71,113 @@ class Reconnecting(ActionBase):  # type: ignore[misc]
         return result
 
 
+class _Failure(NamedTuple):
+    """Why a call has failed for good. One of become has ``advice``; after any other the host counts as unreachable."""
+
+    message: str
+    advice: str = ""
+
+    @classmethod
+    def of_become(cls, connection: ConnectionBase, failure: BecomeFailure) -> _Failure:
+        method = connection.become.name.rpartition(".")[2]
+        return cls(f"become has failed: {method} {failure.what}", failure.do)
+
+    def to_error(self) -> AnsibleError:
+        if self.advice:
+            return AnsibleActionFail(self.message, result={BECOME_ADVICE: self.advice})
+        return AnsibleConnectionFailure(self.message)
+
+
+class _Passwords:
+    """What a host has made of the passwords in this run. The folder belongs to one run, and its workers share it."""
+
+    def __init__(self, host: str):
+        name = hashlib.sha256(host.encode()).hexdigest()
+        self._refused, self._accepted = (Path(constants.DEFAULT_LOCAL_TMP, f"{how}-{name}") for how in ("no", "yes"))
+
+    @property
+    def was_become_accepted(self) -> bool:
+        return self._accepted.exists()
+
+    def note_become_accepted(self) -> None:
+        with contextlib.suppress(OSError):  # the controller's disk is full
+            self._accepted.touch()
+
+    def note_refusal(self, failure: _Failure) -> None:
+        with contextlib.suppress(OSError):  # the same
+            self._refused.write_text(json.dumps(failure), encoding="utf-8")
+
+    def require_no_refusal(self) -> None:
+        with contextlib.suppress(FileNotFoundError, ValueError):  # there was none, or it could not be written
+            raise _Failure(*json.loads(self._refused.read_text(encoding="utf-8"))).to_error()
+
+
 def _repeat(
     call: Callable[..., Any], connection: ConnectionBase, host: str, retries: int, has_plan: bool,
     *arguments: Any, **named: Any,
 ) -> Any:  # fmt: skip
     """ssh may report a wrong password like a lost connection. Once the run ``has_plan``, the passwords have worked."""
-    # The folder belongs to one run, and all its workers share it.
-    note = Path(constants.DEFAULT_LOCAL_TMP, f"refused-{hashlib.sha256(host.encode()).hexdigest()}")
-    if note.exists():
-        said = note.read_text(encoding="utf-8")
-        raise (AnsibleError if _WRONG_FOR_BECOME.search(said) else AnsibleConnectionFailure)(said)
-    attempt = 0
+    passwords, attempt = _Passwords(host), 0
+    passwords.require_no_refusal()
+    command = arguments[0] if arguments else named.get("cmd")
     while True:
+        watch = BecomeWatch(connection.become) if is_used_by(connection.become, command) else None
         try:
-            return call(*arguments, **named)
+            answer = call(*arguments, **named)
         except AnsibleError as error:
-            said = str(error)
-            is_refused = _WRONG_FOR_BECOME.search(said) or (_has_password(connection) and _DENIED.search(said))
-            # sudo may be slow to refuse a password.
-            may_be_refused = _NO_PROMPT in said and _has_become_password(connection)
-            if is_refused or (may_be_refused and not has_plan):
-                with contextlib.suppress(OSError):  # the controller's disk is full
-                    note.write_text(said, encoding="utf-8")
-            is_untold = _UNTOLD in said and _has_password(connection)
-            if attempt >= retries or is_refused or may_be_refused or is_untold or _NONE_FOR_BECOME.search(said):
+            failure, is_refused = _judge(error, connection, watch, passwords, has_plan)
+            is_untold = _UNTOLD in str(error) and _has_password(connection)
+            if not failure and (attempt >= retries or is_untold):
                 raise
+        else:
+            failure = _judge_answer(answer, connection, watch) if watch else None
+            is_refused = bool(failure and watch and watch.has_sent_password)
+            if not failure:
+                return answer
+        finally:
+            if watch and watch.has_sent_password and watch.has_succeeded:
+                passwords.note_become_accepted()
+        if failure:
+            if is_refused:
+                passwords.note_refusal(failure)
+            raise failure.to_error()
         time.sleep(min(2**attempt - 1, _LONGEST_PAUSE))
         attempt += 1
 
 
+def _judge_answer(answer: tuple[int, bytes, bytes], connection: ConnectionBase, watch: BecomeWatch) -> _Failure | None:
+    """Return the failure of become in a call that has ended. machinectl and run0 may end with 0 all the same."""
+    status, *printed = answer
+    for stream in printed:
+        watch.see(stream)
+    has_failed = not watch.has_succeeded and (status or watch.has_sent_password)
+    return _Failure.of_become(connection, watch.name_failure()) if has_failed else None
+
+
+def _judge(
+    error: AnsibleError, connection: ConnectionBase, watch: BecomeWatch | None, passwords: _Passwords, has_plan: bool
+) -> tuple[_Failure | None, bool]:
+    """Return the failure, or None if the call may be repeated; and whether a password must not be sent again."""
+    said = str(error)
+    is_of_become = bool(_OF_BECOME.search(said))
+    if not watch or watch.has_succeeded or not (is_of_become or watch.has_sent_password):
+        is_denied = bool(_has_password(connection) and _DENIED.search(said))
+        return _Failure(said) if is_denied else None, is_denied
+    if is_of_become:
+        watch.see(said.partition("\n")[2])  # on the controller, the error has what was printed
+    is_cut_off = isinstance(error, AnsibleConnectionFailure)
+    known = watch.find_known_failure(is_waiting=is_cut_off)
+    if known or not is_cut_off:
+        return _Failure.of_become(connection, known or watch.name_failure()), watch.has_sent_password
+    if is_of_become:  # it is silent, and may be slow to refuse the password
+        may_be_wrong = not passwords.was_become_accepted and (watch.has_sent_password or not has_plan)
+        return _Failure(said) if has_password(connection.become) else None, may_be_wrong
+    # ssh has ended with 255 after the password was sent: the connection was lost, or that is the method's status.
+    return None if passwords.was_become_accepted else _Failure.of_become(connection, watch.name_failure()), True
+
+
 def _has_password(connection: ConnectionBase) -> bool:
     return connection.has_option("password") and bool(connection.get_option("password"))
-
-
-def _has_become_password(connection: ConnectionBase) -> bool:
-    become = connection.become
-    return bool(become and become.has_option("become_pass") and become.get_option("become_pass"))
 
 
 def _user_has_set_retries(connection: ConnectionBase, variables: Mapping[str, Any]) -> bool:

@@ -130,7 +130,7 @@ def test_no_retries_in_the_environment_or_in_ansible_cfg_are_obeyed(tmp_path, va
 @pytest.mark.parametrize(
     ("ssh_does", "password", "said"),
     [
-        (REFUSES, "ansible_become_password", ("Incorrect sudo password", "--ask-become-pass")),
+        (REFUSES, "ansible_become_password", ("sudo has not accepted the password", "--ask-become-pass")),
         (SILENT, "ansible_become_password", ("become has failed", "within 3 s", "ansible_ssh_timeout")),
         (DENIES, "ansible_password", ("Permission denied", "its key or password")),
     ],

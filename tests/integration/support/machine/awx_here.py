@@ -23,21 +23,22 @@ import yaml
 from lab.playbooks import ROOT
 
 PACKAGE = "ansible==12.3.0"
-"""It ships awx.awx and ansible.posix. Installed, it would bring a hundred more, and choose the ansible-core."""
+"""It ships the collections in WANTED. Installed, it would bring a hundred more, and choose the ansible-core."""
+WANTED = ("awx/", "ansible/posix/", "community/general/plugins/become/")
 
 NODES, WORKFLOWS = "workflow_job_template_node", "workflow_job_template"
 PAGE = 3
 
 
 def collections_path() -> Path:
-    """A folder with these two alone, which is fetched once."""
-    folder = ROOT / ".build" / f"two-of-{PACKAGE.replace('==', '-')}"
+    """A folder with these alone, which is fetched once."""
+    folder = ROOT / ".build" / f"parts-of-{PACKAGE.replace('==', '-')}"
     if not folder.exists():
         with tempfile.TemporaryDirectory(dir=folder.parent) as made:
             download = ["download", "--quiet", "--no-deps", "--only-binary=:all:", "--dest", made, PACKAGE]
             subprocess.run([sys.executable, "-m", "pip", *download], check=True)
             with zipfile.ZipFile(next(Path(made).glob("*.whl"))) as wheel:
-                wanted = ("ansible_collections/awx/", "ansible_collections/ansible/posix/")
+                wanted = tuple(f"ansible_collections/{part}" for part in WANTED)
                 own = [name for name in wheel.namelist() if name.startswith(wanted)]
                 wheel.extractall(f"{made}/awx", own)
             # Another test may have fetched it meanwhile.

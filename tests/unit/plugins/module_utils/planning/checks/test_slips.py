@@ -47,7 +47,7 @@ def test_a_list_with_fewer_servers_than_a_cluster_has_is_noted(count):
         ("failed", "Error while resolving value for 'kvs': 'vault_password' is undefined", "Define that variable"),
         ("failed", "Module result deserialization failed: No start of json char found", "ansible_python_interpreter"),
         ("failed", "The module interpreter '/opt/templates/python' was not found.", "ansible_python_interpreter"),
-        ("failed", "sudo: sorry, you must have a tty to run sudo", "timelock_pipelining"),
+        ("failed", "The 'ssh' connection does not provide a TTY which is required for the selected become", "-tt"),
     ],
 )
 def test_a_host_that_has_answered_is_not_taken_for_gone(how, said, do):
