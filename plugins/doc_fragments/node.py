@@ -82,6 +82,11 @@ options:
         description: A PEM file on the node, against which the URL's certificate is verified. Without it, it is not.
         type: path
         version_added: 0.5.0
+      health_timeout:
+        description: Seconds to wait for each answer of the URL; more than 0, and at most 600.
+        type: float
+        default: 5
+        version_added: 0.6.0
       health_secrets_b64:
         description:
           - A JSON object in Base64, with a C(login) (C(username) and C(password)) and C(headers) for the URL.

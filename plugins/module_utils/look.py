@@ -245,11 +245,14 @@ class HealthAnswer(TypedDict, total=False):
     ok: bool  # Whether the health URL answers with 200, or all pods are ready.
     detail: str  # The same in words, without secrets.
     status: int  # The status of HTTP, if there was one. [0.5.0]
+    timeout: float  # The seconds that were waited, if no answer came in that time. [0.6.0]
+    login_refused: bool  # True if a login or headers were sent, and the status is 401 or 403. [0.6.0]
 
 
 class CauseInfo(TypedDict):
     """Why a node does not serve, without secrets. [0.4.0]"""
 
+    kind: str  # One of node/failed_start/kinds.py. [0.6.0]
     line: str  # The most telling part.
     evidence: str  # What is wrong, and the end of each log.
 

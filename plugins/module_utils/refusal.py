@@ -470,6 +470,11 @@ class Refusal(Exception):
         self.do = printable(CODES[code].do if do is None else do)
         super().__init__(f"{code}: {self.found} {self.do}")
 
+    @property
+    def summary(self) -> str:
+        """What was found, without the evidence."""
+        return self.found
+
     def result(self) -> dict:
         """The refusal as the result of a failed module."""
         said = {"code": self.code, "found": self.found, "do": self.do, "msg": str(self)}
@@ -477,11 +482,18 @@ class Refusal(Exception):
 
 
 class FailedStart(Refusal):
-    """A node does not serve after its start. ``cause`` says why, without the evidence that ``found`` has too."""
+    """A node does not serve after its start. ``cause`` says why in a line, with which ``found`` begins.
 
-    def __init__(self, code: str, found: str, do: str, cause: str):
+    ``kind`` is one of node/failed_start/kinds.py.
+    """
+
+    def __init__(self, code: str, found: str, do: str, kind: str, cause: str):
         super().__init__(code, found, do)
-        self.cause = printable(cause)
+        self.kind, self.cause = kind, printable(cause)
+
+    @property
+    def summary(self) -> str:
+        return self.cause
 
     def result(self) -> dict:
-        return {**super().result(), "cause": self.cause}
+        return {**super().result(), "cause": self.cause, "cause_kind": self.kind}

@@ -165,6 +165,10 @@ cause:
   type: dict
   version_added: 0.4.0
   contains:
+    kind:
+      description: The kind of cause, as C(cause_kind) of M(atlasdb.timelock.node_online).
+      type: str
+      version_added: 0.6.0
     line:
       description: The most telling part, in at most 160 characters, such as a full disk or the last error. Without
         one it ends with C(no cause in the log).
@@ -298,6 +302,7 @@ stops_along:
   elements: str
 health:
   description: Answer of O(service.health_url) as C(ok), C(detail) and, if it has answered, C(status). Null without one.
+    It has C(timeout) if no answer came within so many seconds, and C(login_refused) if that is so.
   returned: success
   type: dict
 atlasdb_version:

@@ -17,8 +17,8 @@ description:
     after the change counts as the new one.
   - Leaves a finished node unchanged, and completes the work on a node that was interrupted.
   - If the service does not come to serve, the refusal (C(node-unhealthy) or C(node-not-on-timelock)) has the last lines
-    that the start command printed and that the service has logged since, with secrets masked. It begins with the most
-    telling line, or a full disk. A start command that still hangs then without a process of the service is killed.
+    that the start command printed and that the service has logged since, with secrets masked. It begins with
+    RV(cause). A start command that still hangs then without a process of the service is killed.
   - If the start writes a configuration file anew, RV(rewritten) says so, with every O(state). If that undoes what the
     module put there, it stops the service, even one that serves, puts the file there again, and refuses with
     C(config-rewritten). Otherwise it only warns.
@@ -76,6 +76,14 @@ options:
       - The journal of a unit and C(var/log) of an SLS service are read without it.
     type: path
     version_added: 0.3.0
+  was_healthy:
+    description:
+      - Whether the health URL has accepted its login earlier in this run.
+      - A login that gets 401 or 403 is sent once more when O(service.start_timeout) has passed. With this option it is
+        also sent 30 seconds after the first refusal.
+    type: bool
+    default: false
+    version_added: 0.6.0
 extends_documentation_fragment:
   - atlasdb.timelock.node
   - atlasdb.timelock.node.effects
@@ -139,6 +147,16 @@ cause:
   description: Why the node does not serve, in a line from its log or its manager.
   returned: if the start has failed
   type: str
+cause_kind:
+  description:
+    - The kind of RV(cause). V(configuration) is a file that Dropwizard refuses, V(out-of-memory) a kill by the kernel,
+      and V(ended) an end without a logged error. With V(not-serving) only the symptom is known.
+  returned: if the start has failed
+  type: str
+  choices:
+    [configuration, logged-error, port-taken, disk-full, out-of-memory, ended, start-command, health-login,
+     health-timeout, not-serving]
+  version_added: 0.6.0
 started:
   description: Whether the service was started by this call, or would be in check mode.
   returned: when it got that far

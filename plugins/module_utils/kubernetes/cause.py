@@ -8,39 +8,73 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from .. import masking
-from ..node.failed_start.cause import Explanation, excerpt, shorten, telling_line
+from ..node.failed_start.cause import Explanation, excerpt, find_logged_cause, weigh_end
+from ..node.failed_start.entries import entries_of
+from ..node.failed_start.kinds import NOT_SERVING, OUT_OF_MEMORY, Reason
+from ..node.managers.interface import ended_by
 from ..refusal import Refusal
 from .environment import environment_of
+from .kubectl import Object
 from .pods import Pod
 from .workload import Workload
 
+_OUT_OF_MEMORY = "OOMKilled"
 _TELLING_LENGTH = 12
 """A shorter line of a Secret, such as a key without its value, is in any log."""
 
 
-def cause_of(workload: Workload) -> Explanation:
+class WorkloadCause(NamedTuple):
+    """The ``kind`` of cause, the cause in one ``line``, and all the ``evidence`` in sentences."""
+
+    kind: str
+    line: str
+    evidence: str
+
+
+def cause_of(workload: Workload) -> WorkloadCause:
     """One pod speaks for all: the one that has failed most often."""
     unready = [pod for pod in workload.live_pods if not pod.is_ready]
     pod = max(unready, key=lambda one: sum(each["restartCount"] for each in one.containers), default=None)
-    logs = dict(_logs(workload, pod)) if pod else {}
+    container = _find_failing_container(workload, pod)
+    logs = dict(_logs(workload, pod, container.get("name"))) if pod else {}
     said = "\n".join(_warnings(workload, pod))
     secrets = _secrets(workload)
     texts = {**logs, "The cluster says": said}
     evidence = [f"{where}: [{lines}]." for where, text in texts.items() if (lines := excerpt(text, secrets))]
-    has_crashed = bool(pod and any(one["restartCount"] and not one["ready"] for one in pod.containers))
-    line = telling_line(list(logs.values()), secrets, not has_crashed) or telling_line([said], secrets, False)
-    return Explanation(shorten(line or workload.readiness), " ".join([f"{workload.readiness}.", *evidence]), False)
+    ended, entries = _describe_end(container), [entries_of(text) for text in logs.values()]
+    # The error of a container that runs is newer than the end of the one before it.
+    current = find_logged_cause(entries[:1], secrets, True) if "running" in container.get("state", {}) else None
+    logged = current or find_logged_cause(entries, secrets, not (ended or container.get("restartCount")))
+    told = Explanation(current or weigh_end(logged, ended), "", ended, any(entries) and not logged)
+    symptom = masking.hide_secrets(said, secrets).rpartition("\n")[2] or workload.readiness
+    kind, line = told.name_cause(Reason(NOT_SERVING, symptom))
+    line = f"{_OUT_OF_MEMORY}: {line}" if kind == OUT_OF_MEMORY else line
+    return WorkloadCause(kind, line, " ".join([f"{workload.readiness}.", *evidence]))
 
 
-def _logs(workload: Workload, pod: Pod) -> Iterator[tuple[str, str]]:
+def _find_failing_container(workload: Workload, pod: Pod | None) -> Object:
+    """Return the status of the first container that has failed, or else of the service's; empty if there is none."""
+    containers = pod.containers if pod else []
+    failing = [one for one in containers if not one["ready"] and (one["restartCount"] or _describe_end(one))]
+    return next(iter(failing or [one for one in containers if one["name"] == workload.container["name"]]), {})
+
+
+def _describe_end(container: Object) -> str:
+    """Return how a container that is not ready has last failed, in the words for a host's process; or nothing."""
+    ended = container.get("state", {}).get("terminated") or container.get("lastState", {}).get("terminated")
+    if not ended or container["ready"] or not (ended["exitCode"] or ended.get("reason") == _OUT_OF_MEMORY):
+        return ""
+    return ended_by(ended["exitCode"], ended.get("reason") == _OUT_OF_MEMORY)
+
+
+def _logs(workload: Workload, pod: Pod, container: str | None) -> Iterator[tuple[str, str]]:
     """In a crash loop either of the two logs may be gone."""
-    failing = (one["name"] for one in pod.containers if one["restartCount"] and not one["ready"])
-    container = next(failing, workload.container["name"])
     for which, options in (("log", ()), ("previous log", ("--previous",))):
         with contextlib.suppress(Refusal):
-            text = workload.kubectl.log(pod.name, container, *options)
+            text = workload.kubectl.log(pod.name, container or workload.container["name"], *options)
             if not text.startswith("unable to retrieve container logs"):
                 yield f"The {which} of {pod.name} has", text
 

@@ -73,7 +73,7 @@ def look(workload: Workload) -> NodeInfo:
         "manager_state": workload.readiness,
         "why_not_startable": None,
         "health": {"ok": workload.serves, "detail": workload.readiness},
-        "cause": cause and {"line": cause.line, "evidence": cause.evidence},
+        "cause": cause and {"kind": cause.kind, "line": cause.line, "evidence": cause.evidence},
         "atlasdb_version": None,
         "missing_files": [],
         "unreadable_files": [],

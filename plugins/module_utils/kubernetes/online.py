@@ -10,6 +10,7 @@ import time
 from dataclasses import replace
 from typing import Any
 
+from ..node.failed_start.kinds import ADVICE
 from ..node.files.epoch import Run
 from ..node.files.switching import SWITCHED
 from ..refusal import FailedStart, Refusal
@@ -55,8 +56,8 @@ def await_service(workload: Workload, run: Run) -> dict[str, Any]:
         if waited > 1 or (not workload.ready_pods and failing >= min(_COMMON, replicas)):
             _make_pod(workload, replicas, 0)
             cause = cause_of(workload)
-            found = f"{workload.name} does not serve after its start: {cause.line.rstrip('.')}. {cause.evidence}"
-            raise FailedStart("node-unhealthy", found, _SEE_LOG, cause.line)
+            found = f"{cause.line}. {workload.name} does not serve after its start. {cause.evidence}"
+            raise FailedStart("node-unhealthy", found, ADVICE.get(cause.kind, _SEE_LOG), cause.kind, cause.line)
         # A StatefulSet waits for such a pod for ever.
         workload.delete([pod for pod in workload.pods if is_gated(pod.spec)])
         if workload.starts_in_turn and (workload.skipped or failing or waited > 1 / 2 or _may_await_quorum(workload)):

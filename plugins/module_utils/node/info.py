@@ -32,7 +32,8 @@ from ..look import (
 from ..refusal import Refusal
 from . import offline, staging
 from .commands.launch import predict_stop
-from .failed_start.cause import NO_CAUSE, Cause, shorten
+from .failed_start.cause import Cause
+from .failed_start.kinds import ENDED, NOT_SERVING, Reason, classify_health
 from .failed_start.restarts import restarts_of
 from .files import disk, hold, plain_file, switching
 from .files.config_in_use import named_instead
@@ -115,13 +116,13 @@ def _course(
 ) -> NodeInfo:
     """``cause``, why the node does not serve, if it ``is_told``; how its last process ``ended``; and its restarts."""
     closed = sorted(set(node.service.ports) - set(process["listening_own"]))
-    what = ""
+    kind, what = NOT_SERVING, ""
     if not seen.running:
-        what = f"it has no process: {seen.state.words}"
+        kind, what = ENDED, f"it has no process: {seen.state.words}"
     elif closed:
         what = f"it does not listen on port {', '.join(map(str, closed))}"
     elif health is not None and not health["ok"]:
-        what = health["detail"]
+        kind, what = classify_health(health)
     restarts, began = restarts_of(node, seen, log_path)
     course: NodeInfo = {"restarts": restarts, "restarted_at": began if restarts else None}
     if not (what and is_told):
@@ -131,10 +132,10 @@ def _course(
     # Where the manager restarts it, an earlier process has logged why.
     told = cause.tell(seen, began=0.0 if seen.state.restarts else began or 0.0)
     taken = describe_holders(node.probe.port_holders(seen))
+    kind, line = told.name_cause(Reason(kind, what), taken)
     what = f"{what}, and {taken}" if taken else what
-    line = shorten(taken) or shorten(told.line or what, f"; {NO_CAUSE}" if told.lacks_cause else "")
     evidence = f"{node.service.name} does not serve: {what}. {told.evidence}"
-    return {**course, "cause": {"line": line, "evidence": evidence}, "ended": told.ended or None}
+    return {**course, "cause": {"kind": kind, "line": line, "evidence": evidence}, "ended": told.ended or None}
 
 
 def _of_moved_link(node: Node, seen: Look) -> list[Objection]:

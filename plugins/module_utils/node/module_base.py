@@ -51,6 +51,7 @@ def node_arguments() -> dict:
                 "ports": {"type": "list", "elements": "int", "default": []},
                 "health_url": {"type": "str", "default": ""},
                 "health_ca_path": {"type": "path"},
+                "health_timeout": {"type": "float", "default": 5},
                 "health_secrets_b64": {"type": "str", "no_log": True},
                 "stop_timeout": {"type": "int", "default": 120},
                 "start_timeout": {"type": "int", "default": 300},

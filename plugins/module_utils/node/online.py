@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import time
+from functools import partial
 from typing import NamedTuple
 
 from ..look import Hashes, HealthAnswer, Marker, Rewritten, Sight, Switched
@@ -15,13 +16,13 @@ from . import offline, staging
 from .commands import launch, logind
 from .commands.as_service import resolve_for
 from .commands.command import Command, Outcome
-from .failed_start.cause import NO_CAUSE, Cause, shorten
+from .failed_start import kinds
+from .failed_start.cause import Cause
 from .files import disk, hold, switching
 from .files.epoch import Run
 from .files.lock import is_wanted
 from .files.names import is_hold
 from .files.rewriting import SAME, UNDONE, Watch
-from .managers.interface import OUT_OF_MEMORY
 from .node import Node
 from .offline import Restarts
 from .processes.port_holders import describe_holders
@@ -45,8 +46,6 @@ _WHO_CHANGED_IT = "Find who changed the file, usually configuration management, 
 _SEE_LOG = "Fix what the node's log says, on the node or in the inventory."
 _CHECK_COMMAND = "Fix what the node's log says. If it shows no start, correct atlasdb_start_command."
 _MAY_BE_SLOW = f"{_SEE_LOG} If it only starts slowly, raise atlasdb_start_timeout."
-FREE_THE_PORT = "Another process has that port. See whose it is, and end it or give it another port."
-_MORE_MEMORY = "Give the service more memory (its unit's or container's limit, or the host's), or a smaller heap."
 _SLOW_TO_END = (
     "It was told to end. See in its log why it takes so long, or end it with kill and its number. Once it has ended,"
     " the node is down until a run starts it."
@@ -55,11 +54,12 @@ _DONE = (switching.SWITCHED, switching.REVERSED)
 
 
 class _Missing(NamedTuple):
-    """``what`` keeps a node from serving, what to ``do`` about it, and the refusal's ``code``."""
+    """``what`` keeps a node from serving, what to ``do``, the refusal's ``code``, and the ``kind`` of cause."""
 
     what: str
     do: str = _SEE_LOG
     code: str = "node-unhealthy"
+    kind: str = kinds.NOT_SERVING
 
 
 def require_handover(handover: dict, run: Run) -> None:
@@ -217,12 +217,15 @@ class Starting:
 
     The service must connect to one of ``endpoints`` (TimeLock's ``host:port``), unless the list is empty.
     ``rewritten`` has the files that the start has written anew, and ``started`` whether the start command was run.
+    ``was_healthy`` says that the health URL has accepted the login earlier in this run.
     """
 
     def __init__(
-        self, node: Node, endpoints: list[str], log_path: str = "", restarts: Restarts | None = None, epoch: int = 0
-    ):
+        self, node: Node, endpoints: list[str], log_path: str = "", restarts: Restarts | None = None, epoch: int = 0,
+        was_healthy: bool = False,
+    ):  # fmt: skip
         self._epoch = epoch
+        self._health = partial(node.probe.health, was_accepted=was_healthy)
         self.rewritten: list[Rewritten] = []
         self.started = False
         self._restarts = restarts or Restarts(node)
@@ -322,7 +325,7 @@ class Starting:
             if owes_start and is_idle and not self._undone():
                 self.mark_logs()
                 return self.await_service(self.start())
-            answer = self._node.probe.health(look) if look.running and not has_strays else None
+            answer = self._health(look, is_last=given_up) if look.running and not has_strays else None
             well = look.running and not has_strays and (answer is None or answer["ok"])
             # The kernel's sockets cost more to look at than anything else here.
             if well or given_up:
@@ -337,7 +340,7 @@ class Starting:
             _pause(began)
             # A look reads every process of the host, and so slows the service's start. A health check is cheap.
             while answer and not answer["ok"] and time.monotonic() < looked_at + _LOOK_SECONDS:
-                answer = self._node.probe.health(look)
+                answer = self._health(look)
                 if not answer["ok"]:
                     _pause(began)
 
@@ -346,8 +349,8 @@ class Starting:
         listening = seen["listening_own"]
         proof = {"kind": "serving", "since_ticks": self._since, "pids": seen["pids"], "listening": listening}
         if not look.running:
-            is_command = self._node.service.manager == "command"
-            return proof, _Missing("it has no process", _CHECK_COMMAND if is_command else _SEE_LOG)
+            do = _CHECK_COMMAND if self._node.service.manager == "command" else _SEE_LOG
+            return proof, _Missing("it has no process", do, kind=kinds.ENDED)
         if self._end_strays(look):
             return proof, _Missing("something has started it while it was held", offline.PAUSE_IT)
         if self._older(look):
@@ -358,11 +361,11 @@ class Starting:
             return proof, _Missing("its manager does not see its process", do)
         closed = sorted(set(self._node.service.ports) - set(listening))
         if closed:
-            do = FREE_THE_PORT if set(closed) & set(seen["listening"]) else _MAY_BE_SLOW
-            return proof, _Missing(f"it does not listen on port {', '.join(map(str, closed))}", do)
+            kind = kinds.PORT_TAKEN if set(closed) & set(seen["listening"]) else kinds.NOT_SERVING
+            return proof, _Missing(f"it does not listen on port {', '.join(map(str, closed))}", _MAY_BE_SLOW, kind=kind)
         proof["health"] = answer
         if answer is not None and not answer["ok"]:
-            return proof, _Missing(answer["detail"], _MAY_BE_SLOW)
+            return proof, _Missing(answer["detail"], _MAY_BE_SLOW, kind=kinds.classify_health(answer).kind)
         if self._endpoints:
             addresses = resolve_for(self._node, look, self._endpoints)
             proof["timelock"] = sorted({socket["remote"] for socket in seen["sockets"]} & addresses)
@@ -403,21 +406,18 @@ class Starting:
         if missing is None or undone:
             found = f"The start of {name} has rewritten {paths}, and undone what this run had put there."
             raise Refusal("config-rewritten", f"{found} {self._take_down()}" + (f" {said}" if missing else ""))
-        line, do = told.line, missing.do
-        if outcome is not None and outcome.status in (None, 126, 127) and not look.running:
-            line = line or shorten(f"the start command {outcome}")
-            do = "Correct the start command, or install the program that it calls."
         taken = describe_holders(self._node.probe.port_holders(look))
-        line = taken or line
-        found = f"{name} does not serve after its start: {missing.what}" + (f": {line.rstrip('.')}." if line else ".")
-        found += f" There is {NO_CAUSE}." if told.lacks_cause and not taken else ""
+        kind, line = told.name_cause(kinds.Reason(missing.kind, missing.what), taken)
+        if outcome is not None and outcome.status in (None, 126, 127) and not look.running and not taken:
+            kind, line = kinds.START_COMMAND, line if told.reason else f"the start command {outcome}"
+        lacks = "" if line.startswith(missing.what) else f": {missing.what}"
+        found, do = f"{line}. {name} does not serve after its start{lacks}.", missing.do
+        found += f" Its last process {told.ended}." if told.ended and told.ended not in line else ""
         if len(replaced := self._mains - set(look.pids)) >= _REPLACED:
             found += f" Something restarts it: {len(replaced)} of its processes have ended."
             do = f"{_SEE_LOG} {offline.PAUSE_IT}"
         rewritten = f" The start has rewritten {paths}." if paths else ""
-        do = _MORE_MEMORY if told.ended == OUT_OF_MEMORY else do
-        do = FREE_THE_PORT if taken else disk.FREE_SPACE if told.is_full else do
-        raise FailedStart(missing.code, f"{found}{rewritten} {said}", do, line or missing.what)
+        raise FailedStart(missing.code, f"{found}{rewritten} {said}", kinds.ADVICE.get(kind, do), kind, line)
 
     def _outlive_login(self, how: launch.Launch, look: Look) -> bool:
         """Take the service out of any session that it is still in, and return whether it outlives that."""

@@ -13,6 +13,8 @@ from dataclasses import dataclass, field
 
 from ..refusal import Refusal
 
+_LONGEST_HEALTH_TIMEOUT = 600
+
 
 @dataclass(frozen=True)
 class Service:
@@ -40,6 +42,7 @@ class Service:
     health_ca_path: str = ""
     health_headers: dict[str, str] = field(default_factory=dict, repr=False)
     health_login: str = field(default="", repr=False)
+    health_timeout: float = 5
 
     @classmethod
     def from_options(cls, name: str, options: dict) -> Service:
@@ -71,7 +74,16 @@ class Service:
             health_ca_path=options.get("health_ca_path") or "",
             health_headers=headers,
             health_login=login,
+            health_timeout=_check_health_timeout(options.get("health_timeout")),
         )
+
+
+def _check_health_timeout(seconds: float | None) -> float:
+    """Return the ``seconds`` for an answer of the health URL, or the default. Raises Refusal if they are unusable."""
+    if seconds is not None and not 0 < seconds <= _LONGEST_HEALTH_TIMEOUT:
+        do = f"Set atlasdb_health_timeout to more than 0 seconds, and at most {_LONGEST_HEALTH_TIMEOUT}."
+        raise Refusal("inventory-vars-invalid", f"The time-out of the health URL is {seconds:g} s.", do)
+    return seconds or Service.health_timeout
 
 
 def _health_secrets(encoded: str) -> tuple[dict[str, str], str]:

@@ -35,6 +35,7 @@ ARGUMENT_SPEC = {
     "start": {"type": "bool", "default": True},
     "wait": {"type": "bool", "default": True},
     "log_path": {"type": "path"},
+    "was_healthy": {"type": "bool", "default": False},
 }
 
 
@@ -83,7 +84,8 @@ def _change(node: Node, run: Run, parameters: dict[str, Any], restarts: Restarts
 
 def _start(node: Node, parameters: dict[str, Any], began: float, result: dict[str, Any], restarts: Restarts) -> None:
     endpoints = parameters["timelock_endpoints"] if parameters["state"] == "timelock" else []
-    starting = Starting(node, endpoints, parameters["log_path"] or "", restarts, parameters["epoch"])
+    log_path = parameters["log_path"] or ""
+    starting = Starting(node, endpoints, log_path, restarts, parameters["epoch"], parameters["was_healthy"])
     is_down = starting.is_needed()
     if is_down or result["switched"]:
         starting.mark_logs()

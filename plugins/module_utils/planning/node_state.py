@@ -46,6 +46,8 @@ class NodeState(NamedTuple):
     suspended: bool = False
     answers: bool = False
     """Whether its health URL answers, with whatever status."""
+    health_timeout: float | None = None
+    """For how many seconds its health URL was waited for, if no answer came in that time."""
     pods: Sequence[int] | None = None
     """How many pods of a workload serve, and how many it should have."""
 
@@ -74,6 +76,7 @@ class NodeState(NamedTuple):
             coming=bool(node.probe.get("coming")),
             suspended=bool(node.process.suspended),
             answers=bool((node.probe.get("health") or {}).get("status")),
+            health_timeout=(node.probe.get("health") or {}).get("timeout"),
             pods=None if ready is None else [ready, node.replicas],
         )
 

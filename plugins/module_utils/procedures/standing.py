@@ -9,8 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Sequence
 
-from ..node.files.disk import FREE_SPACE
-from ..node.online import FREE_THE_PORT
+from ..node.failed_start.kinds import OF_ONE_NODE
 from ..planning.course import RENAME
 from ..planning.nodes import HELD, NOT_WRITABLE
 from ..planning.service_plan import ServicePlan
@@ -31,6 +30,9 @@ _DOES_NOT_SERVE = "node-unhealthy"
 """The code of a node that has its new file, and no old process. After any other failure nobody knows what runs."""
 
 _OUTLIVES_ITS_STOP = "node-still-running"
+
+_OF_ITS_NODE = re.compile(r"\b[a-f]*\d[\da-f]*\b|\d+")
+"""What differs between nodes that fail alike: addresses, ports, times, and Java's hexadecimal ids."""
 
 
 def was_told(result: Result) -> bool:
@@ -124,17 +126,17 @@ def standings(given: Given) -> dict[str, Standing]:
         found[node] = Standing(
             side=sides[node] if was_told(configured[node]) or was_told(started[node]) else HELD,
             serves=was_told(result) and not failure,
-            fault=failure.found if failure else None,
+            fault=failure.summary if failure else None,
             symptom=_symptom(result),
         )
     return found
 
 
 def _symptom(start: Result) -> str | None:
-    """Return the cause of a failed start if other nodes may share it, without numbers, which may be a node's own."""
-    if start.get("code") != _DOES_NOT_SERVE or start.get("do") in (FREE_SPACE, FREE_THE_PORT):
+    """Return the cause of a failed start if other nodes may share it, with its kind. Numbers and ids are left out."""
+    if start.get("code") != _DOES_NOT_SERVE or start.get("cause_kind") in OF_ONE_NODE:
         return None
-    return re.sub(r"\d+", "", start.get("cause") or start["do"])
+    return f"{start.get('cause_kind')}: {_OF_ITS_NODE.sub('', start.get('cause', ''))}"
 
 
 def starts_at_goal(given: Given) -> Starts:

@@ -29,6 +29,7 @@ atlasdb_health_url: ""
 atlasdb_health_login: {}
 atlasdb_health_headers: {}
 atlasdb_health_ca_path: ""
+atlasdb_health_timeout: 5
 atlasdb_log_path: ""
 atlasdb_stop_timeout: 120
 atlasdb_stop_kill: false

@@ -228,6 +228,11 @@ argument_specs:
         description:
           - A PEM file on the node, with the authority of the certificate of O(atlasdb_health_url). Without it the
             certificate is not verified. The name in it is compared too, unless the URL is one of loopback.
+      atlasdb_health_timeout:
+        type: float
+        default: 5
+        version_added: 0.6.0
+        description: Seconds to wait for each answer of O(atlasdb_health_url); more than 0, and at most 600.
       atlasdb_log_path:
         type: str
         default: ""

@@ -12,6 +12,7 @@
       service_name: "{{ atlasdb_service_name }}"
       service: "{{ atlasdb_service }}"
       log_path: "{{ atlasdb_log_path or omit }}"
+      was_healthy: "{{ atlasdb_look.probe.health.ok | default(false) }}"
       epoch: "{{ atlasdb_run.epoch }}"
       run_id: "{{ atlasdb_run.run_id }}"
       operator: "{{ atlasdb_run.operator }}"

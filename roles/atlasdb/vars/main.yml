@@ -15,6 +15,7 @@ atlasdb_service: >-
     'ports': atlasdb_service_ports,
     'health_url': atlasdb_health_url,
     'health_ca_path': atlasdb_health_ca_path,
+    'health_timeout': atlasdb_health_timeout,
     'health_secrets_b64': {'login': atlasdb_health_login, 'headers': atlasdb_health_headers} | to_json | b64encode
       if atlasdb_health_login or atlasdb_health_headers else none,
     'stop_timeout': atlasdb_stop_timeout,

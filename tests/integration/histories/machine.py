@@ -15,6 +15,7 @@ from types import SimpleNamespace
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info, offline, online, staging
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands import kept_environment, launch
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.cause import Explanation
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.kinds import LOGGED_ERROR, Reason
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files import disk, hold
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.names import Beside
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.interface import Manager, State
@@ -65,7 +66,7 @@ class Machine(Manager):
         """Return each name by which the node modules reach the operating system, with what stands in for it."""
         node = Node(_Beside(CONFIG), None, _SERVICE, self, self, self, {})
         cause = SimpleNamespace(see=_nothing, leave_out=_nothing, logs=SimpleNamespace(mark=_nothing, marks={}))
-        cause.tell = lambda *_arguments, **_named: Explanation(self.host.log, "", False, "", False)
+        cause.tell = lambda *_arguments, **_named: Explanation(self.read_log(), "")
         jars = {"atlasdb_version": None, "missing_files": [], "unreadable_files": []}
         of_disk = ("read", "read_json", "write_json", "changed_at", "prepare", "move", "discard")
         return [
@@ -188,7 +189,10 @@ class Machine(Manager):
     def is_older(self, look, moment):
         return look.running and look.client.started < moment
 
-    def health(self, look):
+    def read_log(self):
+        return Reason(LOGGED_ERROR, self.host.log) if self.host.log else None
+
+    def health(self, look, **_login):
         serves = self.world.serves(self.host)
         status = 200 if serves else 503 if look.running else None
         return {"ok": serves, "status": status, "detail": f"the health URL answers {status or 'nothing'}"}

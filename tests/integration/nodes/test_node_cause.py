@@ -105,7 +105,7 @@ def test_a_failed_start_quotes_no_older_line_whatever_became_of_the_log(make, sc
     log = host.folder / "var/log/o.log"
     log.write_text(OLD)
     result = failing(host, script, log)
-    assert result["found"].startswith("orders does not serve after its start: it has no process: exit status 3. ")
+    assert result["found"].startswith("its start command ended with exit status 3; no cause in the log. orders does")
     assert "Nothing new is in" in result["found"] and "yester" not in result["found"]
     assert "Nothing new is in" in done(host.info(log_path=str(log.parent)))["cause"]["evidence"]
 
@@ -115,7 +115,7 @@ def test_a_start_that_writes_its_log_anew_with_the_lines_of_the_last_one_is_quot
     log = host.folder / "var/log/o.log"
     log.write_text("FATAL no trust store\n")
     result = failing(host, "(sleep 0.6; echo FATAL no trust store) >o.log", log)
-    assert "it has no process: exit status 3: FATAL no trust store. " in result["found"][:240]
+    assert result["found"].startswith("FATAL no trust store. ") and result["cause"] == "FATAL no trust store"
 
 
 @pytest.mark.skipif(not mounts.MAY_MOUNT, reason="not permitted: a mount")
@@ -130,7 +130,7 @@ def test_a_full_disk_of_the_log_is_the_cause_and_not_what_the_log_had_before(mak
         result, cause = refused(host.online("timelock"), "node-unhealthy"), done(host.info())["cause"]
     finally:
         unmount()
-    assert "it has no process: the disk of " in result["found"] and f"{folder} is full" in result["found"]
+    assert result["cause_kind"] == "disk-full" and f"{folder} is full" in result["cause"]
     assert cause["line"].startswith("the disk of ") and result["do"] == "Free space on that disk."
     assert "yesterday" not in result["found"] + cause["evidence"]
 
@@ -155,7 +155,8 @@ def test_a_command_that_cannot_be_run_and_a_port_that_is_taken_have_their_own_re
     held(host)
     start = {"start_command": "/bin/sh -c no-such-java"}
     result = refused(host.online("timelock", service=start), "node-unhealthy")
-    assert "it has no process: exit status 127: " in result["found"] and "start command" in result["do"]
+    assert result["cause_kind"] == "start-command" and "no-such-java" in result["cause"]
+    assert "start command" in result["do"]
     script = f"echo $$ >{host.pid_file}; touch {host.folder}/begun; exec sleep 900"
     start = {"start_command": shlex.join(["/bin/sh", "-c", script]), "start_timeout": 1, "health_url": ""}
     clock = Clock((host.folder / "begun").exists)

@@ -158,7 +158,7 @@ def test_a_node_that_fails_again_and_again_under_a_supervisor_has_its_cause_and_
     loop = f"for try in 1 2 3; do {one} & echo $! >{host.pid_file}; wait; echo FATAL no route >>{log}; done"
     start = {"start_command": shlex.join(["/bin/sh", "-c", loop])}
     result = refused(host.online("timelock", service=start, log_path=str(log)), "node-unhealthy")
-    assert "it has no process: FATAL no route. Something restarts it" in result["found"]
+    assert result["cause"] == "FATAL no route" and "it has no process. Something restarts it" in result["found"]
     assert "Pause what restarts it" in result["do"]
 
 

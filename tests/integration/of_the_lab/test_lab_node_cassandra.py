@@ -131,7 +131,7 @@ def test_the_old_configuration_without_a_leader_block_fails_with_a_readable_mess
     rows.invalidate()
     said = start_and_fail(one)
     assert (
-        "START FAILED java.lang.IllegalStateException: Caught an IllegalArgumentException trying to convert the stored"
+        "java.lang.IllegalStateException: Caught an IllegalArgumentException trying to convert the stored"
         " value to a long." in said
     )
 

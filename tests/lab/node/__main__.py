@@ -20,7 +20,7 @@ from lab.node import configuration
 from lab.node.embedded import EmbeddedTimestamps
 from lab.node.failures import AtlasFailure, ClocksWentBackwards, ConfigurationRefused
 from lab.node.leader import LeaderTimestamps
-from lab.node.log import log, log_start
+from lab.node.log import log, log_failed_start, log_start
 from lab.node.punch import WHEN_IDLE_SINCE, punch_every_minute
 from lab.node.server import serve
 from lab.node.service_http import Server
@@ -60,7 +60,7 @@ def main(arguments: list[str]) -> int:
         time.sleep(options.start_seconds)
         _run(options)
     except (ConfigurationRefused, AtlasFailure, OSError) as error:
-        log("WARN", "com.palantir.atlasdb.factory.TransactionManagers", f"START FAILED {error}")
+        log_failed_start(error, options.config)
     except SystemExit:
         log("INFO", "lab.node", "stopped")
         return TERMINATED
@@ -88,6 +88,7 @@ def _run(options: argparse.Namespace) -> None:
         serve(options.listen, read.port, timestamps, take)
         log("INFO", "com.palantir.atlasdb.factory.TransactionManagers", "Successfully created, and now returning a"
             " transaction manager: this may not be fully initialised.")  # fmt: skip
+        log("INFO", "org.eclipse.jetty.server.Server", "Started @1ms")
         work_when_idle(take, store.replace_broken)
         if configuration.parse_version(options.atlasdb_version) >= WHEN_IDLE_SINCE:
             punch_every_minute(take, timestamps.clock, store)

@@ -83,7 +83,7 @@ class LeaderTimestamps:
             try:
                 self._delegate = self._create_embedded()
             except AtlasFailure as error:
-                log("ERROR", "com.palantir.leader.proxy.LeadershipStateManager", f"problem creating delegate | {error}")
+                log("ERROR", "com.palantir.leader.proxy.LeadershipStateManager", "problem creating delegate", error)
                 time.sleep(LEADERSHIP_RETRY_PAUSE)
         self._delegate_is_there.set()
 

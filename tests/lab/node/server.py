@@ -15,6 +15,7 @@ from urllib.parse import parse_qs, urlsplit
 
 from lab.node.failures import AtlasFailure
 from lab.node.leader import LeaderTimestamps, NotLeader
+from lab.node.log import log_request
 from lab.node.timestamps import Timestamps
 
 BIND_SECONDS = 5.0
@@ -81,7 +82,8 @@ def serve(address: str, port: int, timestamps: Timestamps, take: Callable[[int],
 
         def _answer(self, status: int, body: object) -> None:
             content = json.dumps(body).encode()
-            self.log_request(status)
+            if self.path == "/health":  # the nodes' own calls would fill the disk
+                log_request(self.client_address[0], self.requestline, status, len(content))
             self.send_response_only(status)
             self.send_header("Content-Type", "application/json")
             self.send_header("Content-Length", str(len(content)))

@@ -82,7 +82,7 @@ class Load:
             except AtlasFailure as error:
                 if str(error) != said:
                     said = str(error)
-                    log("ERROR", "lab.load", said)
+                    log("ERROR", "lab.load", "Error handling a request", error)
                 time.sleep(FAILURE_PAUSE)
             due = max(due + WORKERS / rate, time.monotonic() - 1)
             time.sleep(max(0.0, due - time.monotonic()))
@@ -100,6 +100,6 @@ def work_when_idle(take: Callable[[int], tuple[int, int]], replace_broken_sessio
             try:
                 take(1)
             except AtlasFailure as error:
-                log("WARN", "com.palantir.atlasdb.transaction.impl.SnapshotTransactionManager", str(error))
+                log("WARN", "com.palantir.atlasdb.transaction.impl.SnapshotTransactionManager", "Sweep failed", error)
 
     threading.Thread(target=work, daemon=True).start()

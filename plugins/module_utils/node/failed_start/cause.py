@@ -20,33 +20,44 @@ from ..files import disk, plain_file
 from ..managers.interface import OUT_OF_MEMORY
 from ..node import Node
 from ..processes.probe import Look
+from . import kinds
 from .entries import WARN, Entry, entries_of
 from .kernel_log import killed_for_memory
+from .kinds import Reason
 from .logs import Logs
-from .story import TELLING, cause_among, last_words
+from .root_cause import find_root_cause
+from .story import cause_among, last_words
 
 _LINES = 10
 _LINE_LENGTH = 400
 _SHORT_LENGTH = 160
 _FRAME = re.compile(r"\s+(at \S+\(.*|\.\.\. \d+ .*)|! (at |\.\.\. ).*")
 """A line of a Java stack trace that is no message. A trace has dozens, which would push its cause out."""
-_MESSAGE = re.compile(r".*?\b([A-Z]{4,7})\b.*?(?:\w\.)+[\w$]+(?::| +[-:]) (.+)")
-"""The level and the message of an entry's first line, without the time, thread and logger between them."""
-_NO_SPACE = re.compile(r"No space left on device|Disk quota exceeded")
-NO_CAUSE = "no cause in the log"
+_NO_CAUSE = "; no cause in the log"
 
 
 class Explanation(NamedTuple):
-    """The most telling ``line``, which may be empty; all the ``evidence``, in sentences; whether a disk ``is_full``.
+    """The ``reason`` that logs, disks and manager give, if any; and all the ``evidence``, in sentences.
 
     ``ended``: how the last process ended, if that is known. ``lacks_cause``: a log was read, and has no cause.
     """
 
-    line: str
+    reason: Reason | None
     evidence: str
-    is_full: bool
     ended: str = ""
     lacks_cause: bool = False
+
+    def name_cause(self, symptom: Reason, port_holders: str = "") -> Reason:
+        """Return the one cause to show, in a line. ``symptom`` is what the node lacks to count as serving.
+
+        A node whose health check is refused or cut short may be well, so its log does not explain that.
+        """
+        if port_holders or symptom.kind == kinds.PORT_TAKEN:
+            return Reason(kinds.PORT_TAKEN, _shorten(port_holders or f"{symptom.line}, which another process has"))
+        is_of_the_check = symptom.kind in (kinds.LOGIN_REFUSED, kinds.HEALTH_TIMEOUT)
+        kind, line = symptom if is_of_the_check or not self.reason else self.reason
+        is_unexplained = self.lacks_cause and not is_of_the_check and kind != kinds.DISK_FULL
+        return Reason(kind, _shorten(line, _NO_CAUSE if is_unexplained else ""))
 
 
 class Cause:
@@ -91,14 +102,16 @@ class Cause:
             hint = "With atlasdb_log_path, the end of its log would stand here."
             evidence.append(f"Nothing new is in {places}." if places else hint)
         is_restarted = bool(probe.state.restarts or probe.state.coming or self._seen - set(probe.pids))
-        line = _telling_line([own, *logged] if status else [*logged, own], secrets, probe.running, is_restarted)
-        full, ended = self._full_disk(probe), self._how_it_ended(probe, began)
-        how = f"exit status {status}" if status and not probe.running else ""
-        parts = [full, f"its last process {ended}" if ended else how, line]
-        evidence = [f"On the node, {full}.", *evidence] if full else evidence
-        is_full = bool(full or _NO_SPACE.search(" ".join(evidence)))
-        lacks_cause = not (line or full) and bool(self.logs.places or any(logged))
-        return Explanation(shorten(": ".join(filter(None, parts))), " ".join(evidence), is_full, ended, lacks_cause)
+        logs = [own, *logged] if status else [*logged, own]
+        reason = find_logged_cause(logs, secrets, probe.running, is_restarted)
+        lacks_cause = not reason and bool(self.logs.places or any(logged))
+        ended = self._how_it_ended(probe, began)
+        reason = weigh_end(reason, ended)
+        if status and not (reason or probe.running):
+            reason = Reason(kinds.ENDED, f"its start command ended with exit status {status}")
+        if full := self._full_disk(probe):
+            reason, evidence = Reason(kinds.DISK_FULL, full), [f"On the node, {full}.", *evidence]
+        return Explanation(reason, " ".join(evidence), ended, lacks_cause)
 
     def _how_it_ended(self, probe: Look, began: float) -> str:
         gone = self._seen - set(probe.pids)
@@ -125,9 +138,9 @@ class Cause:
         return sent.union(*map(masking.secrets_in, texts), *map(masking.secrets_in_environment, self._environments))
 
 
-def shorten(text: str, end: str = "") -> str:
+def _shorten(text: str, end: str = "") -> str:
     """``text`` for a screen that has one line for it, followed by ``end``."""
-    text, room = printable(text), _SHORT_LENGTH - len(end)
+    text, room = printable(text).rstrip("."), _SHORT_LENGTH - len(end)
     return (text if len(text) <= room else f"{text[: room - 3]}...") + end
 
 
@@ -136,40 +149,45 @@ def excerpt(text: str, secrets: set[str]) -> str:
     return _excerpt(entries_of(text), secrets)
 
 
-def telling_line(texts: list[str], secrets: set[str], is_running: bool) -> str:
-    """The cause in the first log that has one. Without any, what was last printed past the log of an ended service."""
-    return _telling_line([entries_of(text) for text in texts], secrets, is_running, False)
+def find_logged_cause(
+    logs: list[list[Entry]], secrets: set[str], is_running: bool, is_restarted: bool = False
+) -> Reason | None:
+    """Return the cause in the first log that has one. Without any, what was last printed past an ended service's."""
+    causes = filter(None, (cause_among(log, is_running, is_restarted) for log in logs))
+    if cause := min(causes, key=lambda one: one.level == WARN, default=None):
+        return find_root_cause(_lines(cause, secrets))
+    last = None if is_running else next(filter(None, map(last_words, logs)), None)
+    if not last or not (reason := find_root_cause(_lines(last, secrets))).line:
+        return None
+    return reason._replace(kind=kinds.ENDED) if reason.kind == kinds.LOGGED_ERROR and not last.level else reason
+
+
+def weigh_end(logged: Reason | None, ended: str) -> Reason | None:
+    """Return the cause, given the ``logged`` one and how the last process ``ended``, if that is known.
+
+    An error explains an exit status or a manager's signal. It does not explain a kill for lack of memory.
+    """
+    if ended == OUT_OF_MEMORY:
+        return Reason(kinds.OUT_OF_MEMORY, f"its last process {ended}")
+    if not ended or (logged and logged.kind != kinds.ENDED):
+        return logged
+    return Reason(kinds.ENDED, f"its last process {ended}" + (f": {logged.line}" if logged else ""))
 
 
 def _excerpt(log: list[Entry], secrets: set[str]) -> str:
+    """Requests are left out: they would push out all else, and their addresses are the users' own."""
     shown: dict[str, None] = {}
-    for line in (line for entry in reversed(log) for line in reversed(_lines(entry, secrets))):
-        shown[line] = None
+    for line in (line for entry in reversed(log) if not entry.status for line in reversed(_lines(entry, secrets))):
+        shown[line.strip()] = None
         if len(shown) == _LINES:
             break
     if cause := cause_among(log, True, True):
-        shown[_most_telling(_lines(cause, secrets))] = None
+        root = find_root_cause(_lines(cause, secrets)).line
+        shown.update({} if any(root in line for line in shown) else {root: None})
     half = _LINE_LENGTH // 2
     return " | ".join(one if len(one) <= _LINE_LENGTH else f"{one[:half]}...{one[-half:]}" for one in reversed(shown))
 
 
 def _lines(entry: Entry, secrets: set[str]) -> list[str]:
     masked = masking.hide_secrets("\n".join(entry.lines), secrets)
-    return [line.strip() for line in masked.splitlines() if line.strip() and not _FRAME.fullmatch(line)]
-
-
-def _most_telling(lines: list[str]) -> str:
-    """The last cause of a trace is the first thing that went wrong."""
-    return next(filter(TELLING.search, reversed(lines)), lines[0] if lines else "")
-
-
-def _telling_line(logs: list[list[Entry]], secrets: set[str], is_running: bool, is_restarted: bool) -> str:
-    causes = filter(None, (cause_among(log, is_running, is_restarted) for log in logs))
-    if cause := min(causes, key=lambda one: one.level == WARN, default=None):
-        line = _most_telling(_lines(cause, secrets))
-        if len(line) > _SHORT_LENGTH and cause.level and (head := _MESSAGE.match(line[: 2 * _LINE_LENGTH])):
-            line = f"{head[1]} {head[2]}" if line.startswith(cause.lines[0][:10]) else line
-        found = TELLING.search(line)
-        return line[found.start() :] if found and len(line) > _SHORT_LENGTH else line
-    last = None if is_running else next(filter(None, map(last_words, logs)), None)
-    return "".join(_lines(last, secrets)[-1:]) if last else ""
+    return [line for line in masked.splitlines() if line.strip() and not _FRAME.fullmatch(line)]

@@ -5,7 +5,7 @@
 """The entries of a log, each with its level, its time and its stack trace.
 
 The layouts are Dropwizard's (text and JSON), Palantir's JSON service log, and logback's, with the level before or after
-the time. What a script or the JVM prints between them has no level.
+the time. What a script or the JVM prints between them has no level. A request log may share their file.
 """
 
 from __future__ import annotations
@@ -28,9 +28,11 @@ _LEVEL = re.compile(rf"(?:\W*|(?:\S+ +\| |\[[^\]]*\] *)+|.{{0,60}}?\d\d:\d\d:\d\
 _TIME = re.compile(r".{0,80}?(?:(\d{4}-\d\d-\d\d)[T ])?(?<![\d:])(\d\d:\d\d:\d\d)(?:[.,](\d+))?(Z|[+-]\d\d:?\d\d)?")
 _COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 _GOES_ON = re.compile(r"\s|!|Caused by")
+_OF_A_PLAIN_TRACE = re.compile(r"\t|Caused by")
 _THROWN = re.compile(r"(?!java\.lang\.OutOfMemoryError)(\w+\.)+[\w$]*(Exception|Error|Throwable)(:|$)")
 _DROPWIZARD = re.compile(r"[A-Z]+ +\[\d{4}-")
 _OF_SYSTEMD = re.compile(r"(Start|Stopp)(ing|ed) |Failed to start \S+\.service|\S+\.service: (?!Failed (at|to) )")
+_REQUEST = re.compile(r'"[A-Z]{3,7} \S+(?: HTTP/[\d.]+)?" (\d{3})\b')
 _PLACEHOLDER = re.compile(r"\{(throwable\w+)\}")
 _DAY = 86400
 _ZONE_STEP, _FARTHEST_ZONE = 900, 14 * 3600
@@ -39,15 +41,24 @@ _FLUSH_SECONDS = 5
 
 @dataclass(frozen=True)
 class Entry:
-    """``level`` is ERROR, WARN, INFO or empty. ``at`` is the Unix time; None if it tells none."""
+    """``level`` is ERROR, WARN, INFO or empty. ``at`` is the Unix time; None if it tells none.
+
+    ``status`` is that of the answer, if the entry is one of a request log.
+    """
 
     level: str
     at: float | None
     lines: list[str]
+    status: int | None = None
 
     @property
     def is_of_systemd(self) -> bool:
         return bool(_OF_SYSTEMD.match(self.lines[0]))
+
+    @property
+    def is_served(self) -> bool:
+        """Whether it is a request that has succeeded."""
+        return self.status is not None and self.status < 400
 
 
 @dataclass(frozen=True)
@@ -58,27 +69,73 @@ class _Stamp:
     has_zone: bool
 
 
+@dataclass
+class _Draft:
+    """An entry while it is read. ``end`` is the number of its last line.
+
+    ``has_plain_traces`` is False for Dropwizard's layouts, where a trace as Java prints it is no part of the entry.
+    """
+
+    end: int
+    level: str
+    stamp: _Stamp | None
+    lines: list[str]
+    status: int | None = None
+    has_plain_traces: bool = False
+
+
 def entries_of(text: str, written_at: float | None = None) -> list[Entry]:
     """The entries of ``text``. ``written_at``, the time of its last line, tells the zone and the date of its times."""
-    found: list[tuple[str, _Stamp | None, list[str]]] = []
-    may_have_trace = in_key = False
-    for line in filter(str.strip, _COLOUR.sub("", text).splitlines()):
-        if record := _record(line):
-            found.append(_of_json(record))
-            may_have_trace = False
-            continue
-        level, stamp = _level(line), _stamp(line)
-        # A private key is masked only as a whole.
-        is_trace = in_key or _GOES_ON.match(line) or (may_have_trace and _THROWN.match(line))
-        in_key = "-----END" not in line and (in_key or "-----BEGIN" in line)
-        if found and not level and (is_trace or not (stamp or found[-1][0])):
-            found[-1][2].append(line)
+    drafts = sorted(_split(text), key=lambda one: one.end)
+    times = _times([one.stamp for one in drafts], written_at)
+    return [Entry(one.level, at, one.lines, one.status) for one, at in zip(drafts, times)]
+
+
+def _split(text: str) -> list[_Draft]:
+    """Group the lines. Other threads write requests and entries, also into the middle of a trace that is printed."""
+    drafts: list[_Draft] = []
+    last = printed = None  # the last entry that is no request, and the last one without a level
+    in_key = False
+    for number, line in enumerate(filter(str.strip, _COLOUR.sub("", text).splitlines())):
+        record = _record(line)
+        if status := _read_status(line, record):
+            drafts.append(_Draft(number, INFO, None, [line], status))
+        elif record:
+            drafts.append(last := _Draft(number, *_of_json(record)))
         else:
-            found.append((level, stamp, [line]))
-        # Dropwizard begins each line of a trace with "!", so another one was printed past the log.
-        may_have_trace = bool(level and stamp and not _DROPWIZARD.match(line))
-    times = _times([stamp for _level_, stamp, _lines in found], written_at)
-    return [Entry(level, at, lines) for (level, _stamp_, lines), at in zip(found, times)]
+            level, stamp = _level(line), _stamp(line)
+            owner = None
+            if last and not level:
+                # A private key is masked only as a whole.
+                owner = last if in_key else _find_owner(line, bool(stamp or drafts[-1].status), last, printed)
+            if owner:
+                owner.lines.append(line)
+                owner.end = number
+            else:
+                has_plain_traces = bool(level and stamp and not _DROPWIZARD.match(line))
+                drafts.append(last := _Draft(number, level, stamp, [line], None, has_plain_traces))
+                printed = printed if level else last
+            in_key = "-----END" not in line and (in_key or "-----BEGIN" in line)
+    return drafts
+
+
+def _find_owner(line: str, may_be_new: bool, last: _Draft, printed: _Draft | None) -> _Draft | None:
+    """Return the entry that a ``line`` without a level continues, or None if it begins one."""
+    if _OF_A_PLAIN_TRACE.match(line):
+        return printed if printed and not last.has_plain_traces else last
+    is_its_trace = last.has_plain_traces and len(last.lines) == 1 and _THROWN.match(line)
+    return last if is_its_trace or _GOES_ON.match(line) or not (may_be_new or last.level) else None
+
+
+def _read_status(line: str, record: dict[str, Any] | None) -> int | None:
+    """Return the HTTP status of a line of a request log, in text or as the JSON ``record``; None for any other line."""
+    if record:
+        status = record.get("status")
+        return status if isinstance(status, int) and "method" in record and "level" not in record else None
+    found = _REQUEST.search(line)
+    if not found or _GOES_ON.match(line) or _THROWN.match(line) or _level(line[: found.start()]) in (ERROR, WARN):
+        return None  # an error may quote a request
+    return int(found[1])
 
 
 def _level(line: str) -> str:
@@ -99,7 +156,7 @@ def _record(line: str) -> dict[str, Any] | None:
 
 
 def _of_json(record: dict[str, Any]) -> tuple[str, _Stamp | None, list[str]]:
-    """A record without a level is a request or a metric. Of ``unsafeParams`` only a trace's messages are told."""
+    """A record without a level is a metric or the like. Of ``unsafeParams`` only a trace's messages are told."""
 
     def first(*keys: str) -> Any:
         return next((record[key] for key in keys if record.get(key)), "")

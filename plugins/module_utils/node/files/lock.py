@@ -69,12 +69,13 @@ def node_lock(beside: Beside, call: Call, result: dict) -> Iterator[bool]:
         began = time.monotonic()
         try:
             if "refusal" in earlier:
-                told, cause = earlier["refusal"], earlier.get("cause")
-                raise FailedStart(*told, cause) if cause else Refusal(*told)
+                told, cause = earlier["refusal"], earlier.get("failed_start")
+                raise FailedStart(*told, *cause) if cause else Refusal(*told)
             yield "succeeded" in earlier
             end = {"succeeded": True}
         except Refusal as refusal:
-            end = {"refusal": [refusal.code, refusal.found, refusal.do], "cause": refusal.result().get("cause")}
+            cause = [refusal.kind, refusal.cause] if isinstance(refusal, FailedStart) else None
+            end = {"refusal": [refusal.code, refusal.found, refusal.do], "failed_start": cause}
             raise
         finally:
             result.update({key: value for key, value in done.items() if not result.get(key)})

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import base64
 import http.client
-import math
 import re
+import socket
 import ssl
 import time
 from typing import NamedTuple
@@ -18,13 +18,13 @@ from urllib.parse import SplitResult, unquote, urljoin, urlsplit, urlunsplit
 from ...look import HealthAnswer
 
 LOOPBACK = ("localhost", "127.0.0.1", "::1")
-_TIMEOUT_SECONDS = 5
+_LEADER_SECONDS = 5
 _NO_URL = "atlasdb_health_url is no URL, or a header is not valid"
 _MOVED = (301, 302, 303, 307, 308)
 _MOST_REDIRECTS = 5
 _LOGIN_PAGE = re.compile(r"log-?[io]n|sign[-_]?in|\b(sso|saml2?|o?auth2?|authorize)\b", re.IGNORECASE)
-_PAUSES = (30.0, math.inf)
-"""How long a login that was refused is not sent again. A third refusal would lock many an account."""
+_REFUSED = (401, 403)
+_PAUSE_SECONDS = 30
 _PARTIAL_CHAIN = 0x80000
 """OpenSSL's flag by which an intermediate authority will do. Python names it from 3.10 on."""
 
@@ -39,20 +39,35 @@ class Health:
     """Asks the health URL. Certificates are checked only against ``ca_path``: they seldom list the node's own name.
 
     Proxies are ignored. ``headers`` and ``login`` are secret, and go to the URL's host alone. A login in the URL itself
-    is sent if the service asks for one.
+    is sent if the service asks for one. Each answer is waited for ``timeout`` seconds.
     """
 
-    def __init__(self, url: str, ca_path: str = "", headers: dict[str, str] | None = None, login: str = ""):
-        self._url, self._ca_path = url, ca_path
+    def __init__(
+        self, url: str, ca_path: str = "", headers: dict[str, str] | None = None, login: str = "", timeout: float = 5
+    ):
+        self._url, self._ca_path, self._timeout = url, ca_path, timeout
         self._headers = {**(headers or {}), **(_basic(login) if login else {})}
-        self._refusals = 0
-        self._refused: tuple[float, HealthAnswer] = (0.0, {})
+        self._refused_at: list[float] = []
+        self._refusal: HealthAnswer = {}
 
-    def ask(self) -> HealthAnswer:
-        """``ok``, only with status 200; a ``detail`` without any login or query; the ``status``, if one was given."""
-        until, answer = self._refused
-        if time.monotonic() < until:
-            return answer
+    def _may_send_login(self, is_last: bool, was_accepted: bool) -> bool:
+        """Return whether to ask again. A third refusal of a wrong password would lock many an account.
+
+        A service that starts may refuse a good login, so one attempt is saved for the end of the wait. Only a login
+        that is known to be right gets another one before that.
+        """
+        refusals = len(self._refused_at)
+        if not refusals or is_last:
+            return refusals < 2 + was_accepted
+        return was_accepted and refusals == 1 and time.monotonic() >= self._refused_at[0] + _PAUSE_SECONDS
+
+    def ask(self, is_last: bool = False, was_accepted: bool = False) -> HealthAnswer:
+        """``ok``, only with status 200; a ``detail`` without any login or query; the ``status``, if one was given.
+
+        ``is_last``: the caller gives up after this answer. ``was_accepted``: the service has accepted the login before.
+        """
+        if not self._may_send_login(is_last, was_accepted):
+            return self._refusal
         try:
             parts = urlsplit(self._url)
             if not parts.hostname:
@@ -64,14 +79,18 @@ class Health:
                 status, said = self._follow(parts, headers)
         except (ValueError, http.client.InvalidURL):  # the error message would quote the invalid part
             return {"ok": False, "detail": _NO_URL}
-        if status in (401, 403):
+        except socket.timeout:
+            said = f"no answer within {self._timeout:g} s (atlasdb_health_timeout)"
+            return {"ok": False, "detail": f"{_shown(parts)}: {said}", "timeout": self._timeout}
+        if status in _REFUSED:
             said += ": it refuses the login" if headers else ": it may want a login"
-        answer = {"ok": status == 200, "detail": f"{_shown(parts)}: {said}"}
+        answer: HealthAnswer = {"ok": status == 200, "detail": f"{_shown(parts)}: {said}"}
         if status:
             answer["status"] = status
-        if status == 401 and headers:
-            self._refused = (time.monotonic() + _PAUSES[self._refusals], answer)
-            self._refusals += 1
+        if status in _REFUSED and headers:
+            answer["login_refused"] = True
+            self._refusal = answer
+            self._refused_at.append(time.monotonic())
         return answer
 
     def _follow(self, parts: SplitResult, headers: dict[str, str]) -> tuple[int | None, str]:
@@ -79,8 +98,8 @@ class Health:
         way = ""
         for _redirect in range(_MOST_REDIRECTS + 1):
             try:
-                answer = _get(parts, headers, self._ca_path, 0)
-            except http.client.InvalidURL:
+                answer = _get(parts, headers, self._ca_path, 0, self._timeout)
+            except (http.client.InvalidURL, socket.timeout):
                 raise
             except (OSError, http.client.HTTPException) as error:
                 return None, way + (str(error) or type(error).__name__)
@@ -117,7 +136,7 @@ def leads(local_server: str) -> bool:
     """Whether the node with this ``localServer`` in its leader block says that it leads. No answer counts as no."""
     try:
         parts = urlsplit(f"{local_server.rstrip('/')}/leader/ping")
-        return bool(parts.hostname) and _get(parts, {}, "", len(b"true")) == (200, "", b"true")
+        return bool(parts.hostname) and _get(parts, {}, "", len(b"true"), _LEADER_SECONDS) == (200, "", b"true")
     except (ValueError, OSError, http.client.HTTPException):
         return False
 
@@ -127,13 +146,13 @@ def port_of(parts: SplitResult) -> int:
     return parts.port or (443 if parts.scheme == "https" else 80)
 
 
-def _get(parts: SplitResult, headers: dict[str, str], ca_path: str, length: int) -> _Answer:
+def _get(parts: SplitResult, headers: dict[str, str], ca_path: str, length: int, timeout: float) -> _Answer:
     """The answer, with the first ``length`` bytes of its body."""
     # Without a port, the client would take the end of an IPv6 address for one.
     host, port = parts.hostname or "", port_of(parts)
-    connection = http.client.HTTPConnection(host, port, timeout=_TIMEOUT_SECONDS)
+    connection = http.client.HTTPConnection(host, port, timeout=timeout)
     if parts.scheme == "https":
-        connection = http.client.HTTPSConnection(host, port, timeout=_TIMEOUT_SECONDS, context=_context(host, ca_path))
+        connection = http.client.HTTPSConnection(host, port, timeout=timeout, context=_context(host, ca_path))
     try:
         path = (parts.path or "/") + (f"?{parts.query}" if parts.query else "")
         connection.request("GET", path, headers={name: value.encode() for name, value in headers.items()})

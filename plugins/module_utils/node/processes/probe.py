@@ -293,8 +293,11 @@ class Probe:
             "manager": look.state.facts,
         }
 
-    def health(self, look: Look) -> HealthAnswer | None:
-        """The answer of the health URL; None without one. A port that only the service's network has is asked there."""
+    def health(self, look: Look, is_last: bool = False, was_accepted: bool = False) -> HealthAnswer | None:
+        """The answer of the health URL; None without one. A port that only the service's network has is asked there.
+
+        The other arguments are those of ``Health.ask``.
+        """
         service = self._service
         if not service.health_url:
             return None
@@ -307,7 +310,7 @@ class Probe:
             return {"ok": False, "detail": f"another program has port {', '.join(map(str, lost))}"}
         if self._health is None:
             secrets = service.health_headers, service.health_login
-            self._health = Health(service.health_url, service.health_ca_path, *secrets)
+            self._health = Health(service.health_url, service.health_ca_path, *secrets, service.health_timeout)
         if look.main and self._processes.is_apart(look.main, "net"):
             with contextlib.suppress(OSError, ValueError):  # this login may not enter, or the URL is none
                 parts, inside = urlsplit(service.health_url), self._sockets.table_of(look.main, look.table).listening
@@ -315,8 +318,8 @@ class Probe:
                 is_inner = port in {found.port for found in inside} - set(look.state.published or {})
                 if is_inner and parts.hostname in LOOPBACK:
                     with linux_namespaces.network_of(look.main):
-                        return self._health.ask()
-        return self._health.ask()
+                        return self._health.ask(is_last, was_accepted)
+        return self._health.ask(is_last, was_accepted)
 
     def objections(self, look: Look) -> list[Objection]:
         """What speaks against a stop and a start."""

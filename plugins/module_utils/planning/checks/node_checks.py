@@ -11,6 +11,7 @@ from typing import Callable
 
 from ...bound import ACTIVE
 from ...look import NamedInstead
+from ...node.failed_start.kinds import ADVICE, HEALTH_TIMEOUT
 from ...node.files.hold import GIVE_BACK
 from ...refusal import Refusal
 from ..ansible_errors import unread_host
@@ -119,7 +120,7 @@ def _unseen(service: Service, node: Node, course: Course, sound: bool) -> list[R
         return [Refusal("probe-blind", found, _WHICH_PORTS)]
     if (health := node.probe.get("health")) and health["ok"] is False:
         found = f"{node.name} runs, and is not healthy: {health['detail']}."
-        return _down(service, node, found, sound, _HEAL_IT)
+        return _down(service, node, found, sound, ADVICE[HEALTH_TIMEOUT] if health.get("timeout") else _HEAL_IT)
     return []
 
 

@@ -92,6 +92,9 @@ def _condition(node: NodeState, was_waited_for: bool, lacks_nothing: bool) -> Co
     if is_young and lacks_nothing:
         return Condition(STARTING, f"may take {timeout} to start (atlasdb_start_timeout), and has had {age}")
     if node.state == NOT_SERVING and not (node.answers or node.pods or is_young):
+        if node.health_timeout:
+            limit = f"{node.health_timeout:g} s (atlasdb_health_timeout)"
+            return Condition(HUNG, f"is slow or hung: its process is {age} old, and does not answer within {limit}")
         return Condition(HUNG, f"is hung: its process is {age} old, is past its start, and does not answer")
     return Condition(UNHEALTHY)
 
@@ -125,6 +128,11 @@ def log_causes(states: Mapping[str, NodeState]) -> list[str]:
     """What the logs say of the nodes that do not serve, in a line or two."""
     found = group_by_text({node: state.cause for node, state in states.items() if state.cause})
     return [shortened(f"{nodes}: {cause}") for cause, nodes in found[:_CAUSES]]
+
+
+def summarize(failure: Mapping[str, str]) -> str:
+    """Return a step's ``failure`` for the screen: the cause of a failed start, or the beginning of what was found."""
+    return failure.get("cause") or shortened(failure["found"])
 
 
 def shortened(found: str) -> str:

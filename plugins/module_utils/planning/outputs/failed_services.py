@@ -15,7 +15,7 @@ from ..next_command import as_lost
 from ..node_state import SERVING, UNKNOWN, availability, states_of
 from ..service_plan import ServicePlan
 from ..ways_out import ABORT, RESUME
-from .conditions import describe_service, log_causes, shortened
+from .conditions import describe_service, log_causes, shortened, summarize
 from .status import STATUS, TO_GIVE_UP, CommandFor, Instruction, instructions, status_of
 
 ToType = Callable[[str, str], List[str]]
@@ -59,7 +59,7 @@ class Failed(NamedTuple):
         ``now`` is the last reading, if there is one. ``own_playbook`` is given if the store's record does not know what
         this run was to do, so that it can be tried again. ``missing`` says why each node does not serve.
         """
-        details = [f"Cause ({one['code']}): {shortened(one['found'])}" for one in failures]
+        details = [f"Cause ({one['code']}): {summarize(one)}" for one in failures]
         if now is None:
             unread = [Instruction("To see where it is", STATUS)]
             return cls(name, f"{name} could not be read at the end. {result}", details, unread, 2, is_unread=True)
@@ -74,7 +74,8 @@ class Failed(NamedTuple):
             node: why for node, why in missing.items() if why not in (states[node].cause, states[node].description)
         }
         others = [f"Not serving: {nodes}: {shortened(why)}" for why, nodes in group_by_text(reasons) if why not in said]
-        logs = log_causes({node: one for node, one in states.items() if node not in reasons})
+        untold = {node: one for node, one in states.items() if node not in reasons and (one.cause or "") not in said}
+        logs = log_causes(untold)
         details += [*others[:_REASONS], *[f"Log of {line}" for line in logs if line.partition(":")[0] not in said][:1]]
         if own_playbook and is_up and not (now.resuming or status["alarming"]):
             first, typed = None, [Instruction("When that is fixed", own_playbook)]

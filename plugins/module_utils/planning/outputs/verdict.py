@@ -36,7 +36,7 @@ from ..next_command import MIGRATE_ALL
 from ..node_state import UNKNOWN, availability, states_of
 from ..service_plan import PlanResult, RunPlan, ServicePlan, service_plans
 from ..ways_out import ABORT
-from .conditions import describe_service, shortened
+from .conditions import describe_service, summarize
 from .downtime import downtime
 from .failed_services import Failed, ToType, after_interruption, commands_of, last_screen, lines_of, plain_command_lines
 from .in_part import arrived_in_part, missing_nodes
@@ -244,7 +244,8 @@ def _in_part(service: ServicePlan, voice: dict, end: dict, now: ServicePlan | No
 def _told(failure: Mapping) -> dict:
     """A failure as the report has it. One without a code has only a message."""
     found = failure.get("found") or failure["msg"]
-    return {"code": failure["code"], "msg": failure["msg"], "found": found, "do": failure.get("do") or ""}
+    of_start = {key: failure[key] for key in ("cause", "cause_kind") if failure.get(key)}
+    return {"code": failure["code"], "msg": failure["msg"], "found": found, "do": failure.get("do") or "", **of_start}
 
 
 _NOT_FOR_THIS_SERVICE = (
@@ -275,9 +276,9 @@ def _failed(
     causes = [end["failure"]] if end["failure"] else [_told(one) for one in refusals[:1]]
     if "timelock_given_up" in voice and "timelock_failure" in voice:
         second = _told(voice["timelock_failure"])
-        is_the_same = shortened(second["found"]) == shortened(causes[0]["found"])
-        why = "for the same cause." if is_the_same else f"too: {second['found']}"
-        causes.append({**second, "found": f"Rolling it back has failed {why}"})
+        is_the_same = summarize(second) == summarize(causes[0])
+        why = "for the same cause." if is_the_same else f"too: {summarize(second)}"
+        causes.append({**second, "cause": f"Rolling it back has failed {why}"})
     elif not causes and end["left"]:
         causes.append(_told({"code": "node-lost", "msg": f"{end['left']}."}))
     again = None if any(one["code"] in _NOT_FOR_THIS_SERVICE for one in causes) else playbook

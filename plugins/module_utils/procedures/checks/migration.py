@@ -19,7 +19,7 @@ from ...planning.course import GO_BACK, REFUSED
 from ...planning.service_plan import ServicePlan
 from ...planning.store_look import StoreLook, never_held_a_bound
 from ...proofs import age
-from ...refusal import CODES, Refusal
+from ...refusal import CODES, FailedStart, Refusal
 from ...run.operation import Result
 from ...stores.bound_changes import another_number, require_in_time
 from ...stores.lock import describe
@@ -93,6 +93,9 @@ def why_failed(node: str, result: Result) -> Refusal | None:
         return None
     if result.get("code") not in CODES:
         return Refusal("node-lost", f"{node} failed: {said}.", advice_for(result))
+    if result.get("cause_kind"):
+        found, cause = (f"{node}: {result[key]}" for key in ("found", "cause"))
+        return FailedStart(result["code"], found, result["do"], result["cause_kind"], cause)
     is_named = result["found"].startswith(tuple(f"{node}{then}" for then in _AFTER_ITS_NAME))
     return Refusal(result["code"], result["found"] if is_named else f"{node}: {result['found']}", result["do"])
 

@@ -152,7 +152,7 @@ def _nodes_down(given: Given, state: str) -> dict[str, str]:
         return starts_at_goal(given).waiting
     results = _put_back_results(given) if state == PUT_BACK else outcomes(given, given.stopped)
     failures = {node: why_failed(node, one) for node, one in zip(given.known.nodes, results) if went_wrong(one)}
-    return {node: failure.found for node, failure in failures.items() if failure}
+    return {node: failure.summary for node, failure in failures.items() if failure}
 
 
 def _all_are_switched(given: Given) -> bool:

@@ -17,11 +17,14 @@
       msg: "{{ timelock_said | replace(timelock_code ~ ': ', timelock_code ~ ': ' ~ timelock_where, 1) }}"
       found: "{{ timelock_where ~ ansible_failed_result.found if timelock_is_refusal else none }}"
       do: "{{ ansible_failed_result.do if timelock_is_refusal else none }}"
+      cause: "{{ timelock_where ~ ansible_failed_result.cause if timelock_is_failed_start else none }}"
+      cause_kind: "{{ ansible_failed_result.cause_kind if timelock_is_failed_start else none }}"
       # A failure without a code is not a refusal, and may have happened at any point.
       fate_unknown: "{{ ansible_failed_result.fate_unknown | default(ansible_failed_result.code is not defined) }}"
   vars:
     timelock_code: "{{ ansible_failed_result.code | default('unexpected') }}"
     timelock_is_refusal: "{{ ansible_failed_result.do is defined and not ansible_failed_task.no_log | default(false) }}"
+    timelock_is_failed_start: "{{ timelock_is_refusal and ansible_failed_result.cause_kind is defined }}"
     timelock_said: >-
       {{ 'what it says is hidden (no_log)' if ansible_failed_task.no_log | default(false)
          else ansible_failed_result.msg | default('no reason given') }}

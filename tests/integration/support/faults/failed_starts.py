@@ -37,6 +37,11 @@ def fail(node: Node, text: str = "serversList", lacking: bool = False) -> None:
     _before_start(node, f"{'! ' * lacking}{_has(node, text)} && echo {CAUSE} && exit 1")
 
 
+def fail_with_log(node: Node, log: Path) -> None:
+    """Its start on TimeLock adds that file to its log, and ends."""
+    _before_start(node, f"{_has(node, 'serversList')} && cat {log} >>{node.log_path} && exit 1")
+
+
 def hang(node: Node, flag: Path, text: str = "serversList") -> None:
     """Its process lives and never serves, if its configuration has that text. Such a start writes `flag`."""
     started = f'setsid {node.command()} --start-seconds 3600 >/dev/null 2>&1 </dev/null & echo $! >"$PID_FILE"'

@@ -93,10 +93,19 @@ def test_a_node_whose_files_have_changed_lets_the_others_start_only_while_its_ho
     assert starts_at_goal(given("rename", RENAMING, started=[failed("config-changed", **told), {}])).now == now
 
 
-@pytest.mark.parametrize(("second", "now"), [("No route to 10.0.0.2", []), ("Too many open files", ["c"])])
-def test_the_third_node_is_tried_unless_two_have_died_of_one_cause_whatever_the_advice(second, now):
-    causes = ("No route to 10.0.0.1", second)
-    starts = [FailedStart("node-unhealthy", "It has no process.", "See its log.", one).result() for one in causes]
+@pytest.mark.parametrize(
+    ("kinds", "second", "now"),
+    [
+        (("logged-error",) * 2, "No route to 10.0.0.2 of Pool@5fa3c", []),
+        (("logged-error",) * 2, "Too many open files", ["c"]),
+        (("logged-error", "ended"), "No route to 10.0.0.1 of Pool@7be01", ["c"]),
+        (("port-taken",) * 2, "No route to 10.0.0.1 of Pool@7be01", ["c"]),
+        (("disk-full",) * 2, "No route to 10.0.0.1 of Pool@7be01", ["c"]),
+    ],
+)
+def test_the_third_node_is_tried_unless_two_have_died_of_one_cause_whatever_the_advice(kinds, second, now):
+    causes = zip(kinds, ("No route to 10.0.0.1 of Pool@7be01", second), strict=True)
+    starts = [FailedStart("node-unhealthy", "It has no process.", "See its log.", *one).result() for one in causes]
     run = given("migrate", {"nodes": [*NODES, "c"]}, stopped=[GONE] * 3, started=[*starts, {}])
     assert starts_at_goal(run).now == now
 

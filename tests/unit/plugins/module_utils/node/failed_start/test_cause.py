@@ -13,7 +13,8 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.masking import MASK, secrets_in, secrets_in_environment
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start import kernel_log
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.cause import excerpt, telling_line
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.cause import excerpt, find_logged_cause
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.entries import entries_of
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.hosts import (
     LISTENING,
     OWN,
@@ -23,6 +24,11 @@ from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.h
 from hypothesis import given, strategies as st
 
 __all__ = ["host"]
+
+
+def cause_in(text: str, is_running: bool) -> str:
+    reason = find_logged_cause([entries_of(text)], set(), is_running)
+    return reason.line if reason else ""
 
 
 @pytest.mark.parametrize(
@@ -71,7 +77,7 @@ def test_a_long_line_is_cut_after_its_secrets_are_masked_and_a_repeated_one_is_s
 
 def test_a_private_key_that_an_entry_quotes_is_masked_to_its_end():
     text = "ERROR cannot read -----BEGIN PRIVATE KEY-----\nMIIEvQ\nQIBADA\n-----END PRIVATE KEY-----\n"
-    assert "MIIE" not in excerpt(text, set()) + telling_line([text], set(), False)
+    assert "MIIE" not in excerpt(text, set()) + cause_in(text, False)
 
 
 # Logged by the client 0.905.0 at starts that went well, and shortened; but for the last two.
@@ -117,26 +123,33 @@ def test_only_an_error_that_the_service_has_not_got_over_is_a_cause(layout, befo
     def cause(*entries: tuple) -> str:
         text = "".join(written(layout, one, 1.8e9) for one in entries)
         assert "a-customer" not in excerpt(text, set())
-        return telling_line([text], set(), runs)
+        return cause_in(text, runs)
 
     assert cause(*before, *after) == cause(*before, FAILS, IS_UP, *after) == cause(FAILS, STARTS, *after) == ""
-    assert cause(*before, FAILS, *after).removeprefix("! ") == "java.net.ConnectException: no TimeLock"
+    assert cause(*before, FAILS, *after) == "java.net.ConnectException: no TimeLock"
 
 
 @pytest.mark.parametrize("layout", LAYOUTS)
 @pytest.mark.parametrize(
-    ("printed", "is_cause"),
+    ("printed", "cause"),
     [
-        ('Exception in thread "main" java.lang.IllegalStateException: no store', True),
-        ("java.lang.OutOfMemoryError: Java heap space", True),
-        ("start.sh: line 3: 17 Killed", True),
-        ("Stopped orders.service - Orders.", False),
-        ("orders.service: Consumed 1.2s CPU time.", False),
-        ("orders has stopped", False),
+        ('Exception in thread "main" java.io.IOException: no store', "java.io.IOException: no store"),
+        ("java.lang.OutOfMemoryError: Java heap space", "java.lang.OutOfMemoryError: Java heap space"),
+        ("start.sh: line 3: 17 Killed", "start.sh: line 3: 17 Killed"),
+        ("Stopped orders.service - Orders.", ""),
+        ("orders.service: Consumed 1.2s CPU time.", ""),
+        ("orders has stopped", ""),
     ],
 )
-def test_what_is_printed_past_the_log_is_a_cause_unless_it_tells_of_a_stop(layout, printed, is_cause):
-    assert telling_line([written(layout, ORDINARY[0], 1.8e9) + printed], set(), False) == (printed if is_cause else "")
+def test_what_is_printed_past_the_log_is_a_cause_unless_it_tells_of_a_stop(layout, printed, cause):
+    assert cause_in(written(layout, ORDINARY[0], 1.8e9) + printed, False) == cause
+
+
+@pytest.mark.parametrize("layout", LAYOUTS)
+@pytest.mark.parametrize("message", ["cannot open config.yml: no such file", "404 from db.example.org - giving up"])
+def test_an_error_without_a_trace_is_quoted_whole_but_for_its_time_and_logger(layout, message):
+    assert cause_in(written(layout, ("ERROR", "c.p.Orders", message, ""), 1.8e9), False) == f"ERROR {message}"
+    assert cause_in(f"ERROR {message}", False) == f"ERROR {message}"
 
 
 def read(host, layout: str, zone: int, entries: dict, age: int | None) -> dict:
@@ -171,8 +184,11 @@ def test_the_time_of_an_error_counts_in_any_zone(host, layout, zone, entries, ag
 @EVERYWHERE
 @pytest.mark.parametrize(
     ("entries", "restarts"),
-    [({50: IS_UP, 30: IS_UP, 5: IS_UP}, 2), ({50: IS_UP, 30: STOPS, 5: IS_UP}, None), ({6: IS_UP, 5: IS_UP}, None)],
-    ids=["crashed", "stopped", "two transaction managers"],
+    [
+        ({50: IS_UP, 30: IS_UP, 5: IS_UP}, 2), ({50: IS_UP, 30: STOPS, 5: IS_UP}, None), ({6: IS_UP, 5: IS_UP}, None),
+        ({50: IS_UP, 49: ("INFO", "org.eclipse.jetty.server.Server", "Started @1ms", ""), 5: IS_UP}, 1),
+    ],
+    ids=["crashed", "stopped", "two transaction managers", "AtlasDB and Jetty"],
 )
 def test_starts_without_a_stop_count_as_restarts(host, layout, zone, entries, restarts):
     assert read(host, layout, zone, entries, 10)["restarts"] == restarts

@@ -15,6 +15,8 @@ from types import SimpleNamespace
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import health as module
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.health import Health
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service import Service
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.lab.timelock import certificates, tls
 
 LOGIN = "monitor:s3cret/ü"
@@ -86,12 +88,34 @@ def test_a_login_may_be_a_header_or_stand_in_the_url(serve):
     assert health(url.replace("//", "//monitor:s3cret%2F%C3%BC@"))["detail"] == f"{url}: status 200"
 
 
-def test_a_login_that_is_refused_is_sent_only_once_more(serve, monkeypatch):
-    server, clock = serve({}), iter(range(0, 9000, 10))
-    monkeypatch.setattr(module, "time", SimpleNamespace(monotonic=lambda: next(clock)))
-    asking = Health(f"{server.url}/guarded", login="monitor:wrong")
-    assert all(asking.ask()["detail"].endswith("status 401: it refuses the login") for _poll in range(100))
-    assert len(server.heard) == 2
+@pytest.mark.parametrize("status", [401, 403])
+@pytest.mark.parametrize(("was_accepted", "sent"), [(False, [0, 300]), (True, [0, 30, 300])])
+def test_a_refused_login_is_sent_again_at_the_end_and_before_only_if_it_was_right(
+    serve, monkeypatch, status, was_accepted, sent
+):
+    server, now, heard_at = serve({"/": status}), 0, []
+    monkeypatch.setattr(module, "time", SimpleNamespace(monotonic=lambda: now))
+    asking = Health(server.url, login=LOGIN)
+    for now in range(400):
+        answer = asking.ask(now >= 300, was_accepted)
+        assert answer["login_refused"] and answer["detail"].endswith(f"status {status}: it refuses the login")
+        heard_at += [now] * (len(server.heard) - len(heard_at))
+    assert heard_at == sent
+
+
+def test_an_answer_that_does_not_come_in_time_names_the_limit():
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        found = Health(f"http://127.0.0.1:{silent.getsockname()[1]}/", timeout=0.05).ask()
+    assert not found["ok"] and found["timeout"] == 0.05
+    assert found["detail"].endswith("/: no answer within 0.05 s (atlasdb_health_timeout)")
+
+
+@pytest.mark.parametrize("seconds", [0, -1, 1e12, float("nan")])
+def test_a_limit_that_no_socket_takes_is_refused(seconds):
+    options = {"manager": "sls", "unit": "/o", "ports": [], "health_timeout": seconds}
+    empty = ("pid_file", "health_url", "stop_timeout", "start_timeout", "stop_kill", "start_command", "stop_command")
+    with pytest.raises(Refusal, match="Set atlasdb_health_timeout"):
+        Service.from_options("orders", {**dict.fromkeys(empty), **options})
 
 
 def test_a_header_that_is_not_valid_is_not_told(serve):

@@ -66,6 +66,7 @@ def test_a_node_is_starting_within_its_timeout_and_nothing_is_to_be_typed_for_it
         ("timelock down", {"restarts": 5}, "dead", START, "orders-2: down"),
         ("timelock sick", {"process": {"suspended": [7]}}, "hung", None, "its process is suspended"),
         ("timelock sick", {"age": 900, "health": {"ok": False, "detail": "", "status": 500}}, "unhealthy", START, ""),
+        ("timelock sick", {"age": 900, "health": {"ok": False, "detail": "", "timeout": 5}}, "hung", START, "in 5 s ("),
         ("timelock sick", {"third": "timelock down"}, "starting", START, "starting since"),
     ],
 )

@@ -255,3 +255,16 @@ def test_a_workload_is_down_only_if_no_pod_serves(ready, headline):
     assert told["last_screen"][0] == headline
     row = fleet_status(run_of({"orders": now}))["lines"][1]
     assert ("2/3 pods" in row, ", down" in row) == (bool(ready), not ready)
+
+
+def test_the_cause_of_a_failed_start_is_shown_once_and_without_its_evidence():
+    line = "java.net.ConnectException: Connection refused"
+    failure = {
+        "step": "restart_first", "code": "node-unhealthy", "msg": "", "do": "Fix it.", "cause": f"orders-2: {line}",
+        "cause_kind": "logged-error", "found": f"orders-2: {line}. Its manager says: dead. The log has: [{line}].",
+    }  # fmt: skip
+    cause = probe(cause={"kind": "logged-error", "line": line, "evidence": ""})
+    now = read(("timelock down seen",) * 3, {**MIGRATED, "sessions": []}, spoil=cause)
+    told = ended({"timelock_failure": failure}, now)
+    assert [one.strip() for one in told["last_screen"] if line in one] == [f"Cause (node-unhealthy): orders-2: {line}"]
+    assert told["services"]["orders"]["failure"] == failure
