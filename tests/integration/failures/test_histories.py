@@ -260,6 +260,10 @@ LEFT_NODES_DOWN = {
         Command(f"resume.yml -e timelock_confirmed_down={THREE},{TWO}", (Event("lose_answer", None, "stop"),)),
         Event("fill_disk", ONE),
     )),
+    "a file for TimeLock comes during a migration of a closed store": History((
+        MIGRATE, REVERSE, Event("destroy", THREE),
+        Command(f"migrate.yml -e timelock_confirmed_down={THREE}", (Event("deploy_for_timelock", TWO, "stop"),)),
+    )),
     "a renamed node has lost its hold": History((
         MIGRATE, REVERSE, killed("migrate.yml", "stop", 1), Event("deploy_embedded", ONE), Event("rename", ONE),
         Event("lose_ssh", THREE), Event("crash", "orders-111"),

@@ -85,7 +85,7 @@ def _search_guards(names, seeds, tries):
     for name in names:
         deciding = [seed for seed, seen in sound.items() if name in seen.decided]
         running = [seed for seed, seen in sound.items() if name in seen.run - seen.decided]
-        histories[name] = {seed: sound[seed] for seed in [*deciding, *running][:tries]}
+        histories[name] = {seed: sound[seed] for seed in sorted([*deciding, *running][:tries])}
     with _Pool() as pool:
         for name, found in pool.imap_unordered(_search_guard, [(name, list(histories[name])) for name in names]):
             if found:

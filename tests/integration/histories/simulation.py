@@ -273,9 +273,7 @@ class Simulation:
             return "give_embedded_file"
         own, right = faults.kept_file(host) or host.content, faults.right_file(self.world, host)
         is_outvoted = re.search("differ in (namespace|mode)", said) and is_any_in_doubt
-        was_put_back_with_it = "Nodes on both sides" in said and host.is_in_doubt
-        is_stale = host.has_foreign_file or host.is_confirmed_down or host.was_unlisted
-        is_stale = is_stale or is_outvoted or was_put_back_with_it
+        is_stale = host.has_foreign_file or host.is_confirmed_down or host.was_unlisted or is_outvoted
         is_blamed = re.search("config-(?!not-writable)|rename-not-migrated|store-reactivated", said)
         is_asked_for = re.search("that the others have|(the file for TimeLock|their embedded file) again", said)
         if (is_stale and own != right and is_blamed) or is_asked_for:

@@ -9,9 +9,12 @@ Sources of the client's messages: AtlasDB InvalidationRunner.java and CassandraT
 
 from __future__ import annotations
 
+from ...node.files.switching import SWITCHED
 from ...refusal import Refusal
 from ..course import MIGRATE, MIGRATED, RENAMED, REVERSE, REVERSED, Course
 from ..facts import Findings, Service
+from ..nodes import HELD
+from ..starts import EMBEDDED
 from .client_migration import AUTOMATED, unsuitable
 from .manual_migration import needed_repair
 
@@ -58,8 +61,23 @@ def _is_left_closed(service: Service) -> bool:
 
 
 def refuses_timelock_starts(service: Service) -> bool:
-    """Return whether a start on TimeLock fails. A client without a migration of its own does not read the store."""
-    return _is_left_closed(service) and not any(unsuitable(AUTOMATED, node.config) for node in service.read)
+    """Return whether a start on TimeLock fails."""
+    return _is_left_closed(service) and _read_the_store(service)
+
+
+def _read_the_store(service: Service) -> bool:
+    """Return whether all clients read the store at a start on TimeLock. Only those with a migration of their own do."""
+    return not any(unsuitable(AUTOMATED, node.config) for node in service.read)
+
+
+def has_kept_nodes_off_timelock(service: Service) -> bool:
+    """Return whether each start on TimeLock since the rollback has failed: no run has let a node start there."""
+    sides = service.noted_sides.get("nodes") if service.record.began == MIGRATE else None
+    if not sides:
+        return refuses_timelock_starts(service)
+    was_switched = any(node.switched.get("how") == SWITCHED for node in service.read)
+    is_closed = bool(service.store.get("guarded")) and _was_rolled_back(service) and _read_the_store(service)
+    return is_closed and not was_switched and set(sides.values()) <= {HELD, EMBEDDED}
 
 
 def note_closed(service: Service, _course: Course) -> Findings:

@@ -17,7 +17,7 @@ from ...timelock.servers import parse_server
 from ..course import MIGRATE, RENAME, REVERSE, Course
 from ..facts import Findings, Service
 from ..nodes import EMBEDDED_MODES, TIMELOCK, Node
-from .closed_store import find_unrecorded_invalidation, is_rolling_back, refuses_timelock_starts
+from .closed_store import find_unrecorded_invalidation, has_kept_nodes_off_timelock, is_rolling_back
 from .configuration_checks import is_on_another_timelock
 from .manual_migration import refuse_unseen_nodes
 from .record_checks import check_record_knows_runs
@@ -115,7 +115,7 @@ def check_not_active_under_timelock(service: Service, _course: Course) -> Findin
         return []
     unaware = _unaware(service)
     may_serve = [node for node in service.read if node.mode == TIMELOCK and node.serves and node.name not in unaware]
-    if refuses_timelock_starts(service) and not (check_record_knows_runs(service) or may_serve):
+    if has_kept_nodes_off_timelock(service) and not (check_record_knows_runs(service) or may_serve):
         return [refuse_live_bound(service, _KEPT_OUT)]
     refusals: Findings = [_not_restarted_on_active(service, unaware)] if unaware else []
     refusal = _active(service)
