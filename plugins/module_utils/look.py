@@ -274,6 +274,40 @@ class Reach(TypedDict, total=False):
     unchecked: str | None  # Only in NodeLook: the operator's reason for not trying the servers.
 
 
+class TemplateInfo(TypedDict):
+    """The template of which an init container makes a workload's file. [0.6.0]"""
+
+    key: str  # Where it is, as in "install.yml of configmap/orders".
+    container: str  # The init container.
+    pod: str | None  # The pod that was asked for its file.
+    why_unread: str | None  # Why none has shown it, unless an earlier run has seen it.
+
+
+class FileInPod(TypedDict):
+    """The files that a pod has made of its templates. [0.6.0]"""
+
+    install: str  # The text of the install configuration.
+    runtime: str | None  # That of the runtime configuration, if there is one.
+    environment: dict[str, str]  # The service's variables that they name.
+
+
+class ReplacedFile(TypedDict):
+    """The pods of a workload whose file is no longer the one that a run gave it. [0.6.0]"""
+
+    earlier: list[str]  # Those in which the service has run since before the present file came.
+    serving: int  # How many of them are ready.
+    later: list[str]  # The others, which have the present file.
+    command: str  # What puts the run's file back, and deletes the later pods.
+
+
+class Sibling(TypedDict):
+    """Another workload of a service, which mounts the file of the one that a call is for. [0.6.0]"""
+
+    settings: dict[str, Any]  # Its ``settings``, as in WorkloadInfo.
+    pods: list[Pid]  # Those that the plan has seen.
+    has_same_file: bool  # Whether its service reads that file too, and not another key of the same object.
+
+
 class WorkloadInfo(TypedDict, total=False):
     """What only a workload of Kubernetes has. [0.4.0]"""
 
@@ -291,6 +325,12 @@ class WorkloadInfo(TypedDict, total=False):
     can_surge: bool  # Whether a rollout starts a second pod beside its only one. [0.5.0]
     autoscalers: dict[str, int]  # The highest number of replicas that each may ask for. [0.6.0]
     uid: str  # What tells it from another workload of that name. [0.6.0]
+    template: TemplateInfo | None  # None unless an init container makes its file. [0.6.0]
+    replaced: ReplacedFile | None  # None if its file is as a run has left it, or nothing tells. [0.6.0]
+    shared_with: list[str]  # The other workloads that mount its file. [0.6.0]
+    ready_beside: int  # How many of their pods are ready. [0.6.0]
+    namespace_id: str  # Its context and namespace. [0.6.0]
+    settings: dict[str, Any]  # What the call for a sibling needs to find it. [0.6.0]
 
 
 class Rendered(TypedDict, total=False):
@@ -307,6 +347,7 @@ class Content(TypedDict, total=False):
     kept_content_b64: str | None  # The original of a held node.
     embedded: FormerFiles | None  # The files before the last switch to TimeLock; None without such a switch.
     environment: dict[str, str]  # The variables of a workload that its files name. [0.4.0]
+    in_pod: FileInPod | None  # None unless a workload has a template, and a pod has shown its file. [0.6.0]
     rendering: Rendered  # Only in NodeLook: kept, since a template may give another text each time. [0.4.0]
 
 
@@ -412,6 +453,7 @@ class Config(TypedDict, total=False):
     from_template: bool  # Whether the planned file is the fleet's template. [0.4.0]
     local_server: str | None  # The ``localServer`` of the leader block. [0.4.0]
     leaderless: bool  # Whether its embedded file, the present or the former one, has no leader block. [0.6.0]
+    differs_in_pod: list[str]  # The settings in which the file in a pod differs from its template. [0.6.0]
 
 
 class Change(TypedDict, total=False):

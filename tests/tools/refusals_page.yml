@@ -95,8 +95,8 @@ The nodes' configuration:
     another release, and the hold has stayed behind.
   config-not-writable: |
     *Plan, window.* The folder of the configuration file is full, read-only or immutable, or the login may not write
-    there. On Kubernetes the file is not from a ConfigMap or a Secret, or that is immutable. No hold is possible. Or
-    the node's disk is broken, or its temporary folder is full, so that Ansible can run no module there.
+    there. On Kubernetes the file or its template is not from a ConfigMap or a Secret, or that is immutable. No hold is
+    possible. Or the node's disk is broken, or its temporary folder is full, so that Ansible can run no module there.
   config-template: |
     What `atlasdb_config_template` renders for a node is not this service's configuration with TimeLock. The message
     says what is wrong. `plan --diff` without the template shows what an edited file would have.
@@ -452,8 +452,9 @@ Workloads on Kubernetes:
   workload-unsupported: |
     The workload or the procedure is among the [limits on Kubernetes](kubernetes.md#limits).
   config-shared: |
-    Another workload, an unfinished Job, a CronJob or a pod mounts the same key. It could be a client that no run stops,
-    and it would get the hold too.
+    The same key is mounted by a workload that is no node of the service, by a Job or CronJob that is not suspended, or
+    by a pod. It could be a client that no run stops, and it would get the hold too. See [which shapes
+    migrate](kubernetes.md#which-shapes-migrate).
 
 The client's own migration, rehearsal, rollback and rename:
   migration-unsuitable: |

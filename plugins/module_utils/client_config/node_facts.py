@@ -217,7 +217,7 @@ def _unreadable(paths: list, uid: int) -> Fault:
     }
 
 
-_CONTENT = ("files", "kept_content_b64", "embedded", "environment")
+_CONTENT = ("files", "kept_content_b64", "embedded", "environment", "in_pod")
 """The keys of a node module's result that hold the files' text, which no plan needs."""
 
 
@@ -257,6 +257,7 @@ def describe(probe: NodeInfo, options: dict, rendered: str | None = None) -> Nod
             "runtime_root": config.runtime_root,
             "harmless_keys": config.harmless_keys,
             "remarks": config.remarks,
+            "differs_in_pod": _compare_with_pod(config, probe, options),
         }
         look["problems"] += [_problem(problem, probe["files"]["install"]["path"]) for problem in config.problems]
         if config.mode != TIMELOCK:
@@ -286,6 +287,27 @@ def describe(probe: NodeInfo, options: dict, rendered: str | None = None) -> Nod
     for change in filter(None, (look["planned"], look["anew"])):
         change["diff"] = diff_to_show(change["diff"], probe)
     return look
+
+
+def _compare_with_pod(template: ClientConfig, probe: NodeInfo, options: dict) -> list[str]:
+    """Return the names of the settings in which the file that a pod has made of the ``template`` differs from it."""
+    in_pod = probe.get("in_pod")
+    if not in_pod or template.problems:
+        return []
+    files = {
+        name: file and {**file, "content_b64": base64.b64encode(in_pod[name].encode()).decode()}
+        for name, file in probe["files"].items()
+    }
+    as_in_pod = cast("NodeInfo", {**probe, "files": files, "environment": in_pod["environment"]})
+    made = NodeConfig(as_in_pod, options).read()
+    if made.problems:
+        return sorted({f"what the plan refuses as {code}" for code, _found in made.problems})
+    given, found = (
+        {**config.shared(), **(config.kvs or {}), "quorum": config.quorum, "kvs": None} for config in (template, made)
+    )
+    # A placeholder may hide the leaders, and no override corrects the password in the service's own login.
+    unknown = [key for key in ("leader_count", "quorum") if not given[key]] + ["service_login"]
+    return sorted(key for key in {*given, *found}.difference(unknown) if given.get(key) != found.get(key))
 
 
 def info_of(look: NodeLook) -> NodeInfo:

@@ -14,7 +14,12 @@ from .workload import Workload
 
 
 def patch_of(workload: Workload) -> str:
-    """Empty if the files are the deployed ones. It has only the changed lines, since the others may be a Secret's."""
+    """Empty if the files are the deployed ones. It has only the changed lines, since the others may be a Secret's.
+
+    Of several workloads with one file, only the first has a patch.
+    """
+    if any(sibling.name < workload.name for sibling in workload.siblings):
+        return ""
     switch, lines = workload.notes.switch, []
     for key, deployed, new in zip(workload.keys, switch.deployed, switch.new) if switch else ():
         if deployed != new:

@@ -26,9 +26,9 @@ class Variable(NamedTuple):
     is_secret: bool
 
 
-def environment_of(workload: Workload) -> dict[str, Variable]:
+def environment_of(workload: Workload, container: Object | None = None) -> dict[str, Variable]:
     """A later entry replaces an earlier one. One that cannot be read leaves the variable unknown."""
-    container = workload.container
+    container = container or workload.container
     found: dict[str, Variable | None] = {}
     is_whole = True
     for entry in container.get("envFrom", []):
@@ -43,6 +43,12 @@ def environment_of(workload: Workload) -> dict[str, Variable]:
         else:
             found[entry["name"]] = None if reference else _expanded(entry.get("value", ""), found, is_whole)
     return {name: one for name, one in found.items() if one}
+
+
+def read_file_variables(workload: Workload) -> dict[str, Variable]:
+    """Return the variables that may fill in the configuration. An init container that renders it has the first go."""
+    containers = (workload.container, *workload.templates.renderers.values())
+    return {name: value for container in containers for name, value in environment_of(workload, container).items()}
 
 
 def words_of(container: Object, values: Iterable[str]) -> str:

@@ -7,25 +7,33 @@
 from __future__ import annotations
 
 import base64
+import contextlib
+import posixpath
 import shlex
 import time
+from collections.abc import Sequence
 from typing import cast
 
-from ..look import File, FormerFiles, Marker, NodeInfo, Objection, ProcessInfo, objection_of
+from ..look import File, FileInPod, FormerFiles, Marker, NodeInfo, Objection, ProcessInfo, TemplateInfo, objection_of
 from ..node.files.disk import sha256
 from ..node.files.switching import SWITCHED
 from ..node.processes.java import options_in
+from ..refusal import Refusal
 from .cause import cause_of
-from .environment import environment_of, words_of
+from .environment import environment_of, read_file_variables, words_of
 from .mounts import Key
-from .notes import Files, known_fields
+from .notes import Notes, known_fields, name_notes
 from .objections import survey
 from .pods import seconds_of
+from .replaced_file import describe_replacement
+from .sharing import count_ready_beside
 from .switching import last_switch
 from .waits import seconds_before_stop, seconds_to_start
 from .workload import Workload
 
 _PROXIES = ("istio-proxy", "linkerd-proxy", "consul-dataplane", "envoy-sidecar", "kuma-sidecar")
+_OF_A_SIBLING = ("path", "runtime_path", "container", "templates", "paused", "stop_timeout")
+"""The settings in which workloads with one file may differ, and by which the call for one reads and stops the other."""
 _NO_PROBE: Objection = {
     "code": "probe-blind",
     "found": "The container has no readinessProbe, so it counts as serving as soon as it runs.",
@@ -39,11 +47,13 @@ def look(workload: Workload) -> NodeInfo:
     notes, settings, own = workload.notes, workload.settings, workload.own_files
     hold, switch, live = notes.hold, notes.switch, workload.live_pods
     cause = None if workload.serves or (hold and not live) else cause_of(workload)
-    objections, autoscalers = survey(workload)
+    objections, autoscalers, shared_with = survey(workload)
     grave = [objection_of(one, True) for one in objections]
     environment = {name: one.value for name, one in environment_of(workload).items()}
     texts = b"".join(workload.text_of(one) for one in own)
-    embedded = switch.embedded if switch else None
+    variables = {name: one.value for name, one in read_file_variables(workload).items()}
+    replaced = describe_replacement(workload)
+    template, in_pod = _read_rendered(workload, environment, replaced["earlier"] if replaced else ())
     return {
         "files": {
             "install": _file(settings.path, workload.content(workload.install)),
@@ -52,8 +62,9 @@ def look(workload: Workload) -> NodeInfo:
         "same_file": _which_file(workload, workload.install),
         "same_runtime_file": workload.runtime and _which_file(workload, workload.runtime),
         "kept_content_b64": _kept(workload, hold.sha256 if hold else None),
-        "embedded": _former(workload, embedded) if embedded else None,
-        "environment": {name: value for name, value in environment.items() if f"${{{name}".encode() in texts},
+        "embedded": _find_former(workload, shared_with),
+        "in_pod": in_pod,
+        "environment": {name: value for name, value in variables.items() if f"${{{name}".encode() in texts},
         "hold": cast(Marker, known_fields(hold)) if hold else None,
         "hold_intact": bool(hold) and workload.is_hold_intact,
         "hold_undone": bool(hold) and not workload.is_hold_intact and workload.has_known_file,
@@ -92,23 +103,72 @@ def look(workload: Workload) -> NodeInfo:
             "ending": [pod.name for pod in live if pod.is_deleted],
             "lost": sorted(name for uid, name in workload.unproved.items() if uid not in {pod.uid for pod in live}),
             "is_secret": any(key.is_secret for key in workload.keys),
+            "template": template,
+            "replaced": replaced,
+            "shared_with": list(shared_with),
+            "ready_beside": count_ready_beside(workload, shared_with),
+            "namespace_id": f"{settings.context}/{workload.found['metadata']['namespace']}",
+            "settings": {
+                **{name: getattr(settings, name) for name in _OF_A_SIBLING},
+                "unit": workload.name,
+                "uid": workload.found["metadata"]["uid"],
+            },
         },
     }
 
 
 def _file(path: str, content: bytes) -> File:
     return {
-        "path": path, "exists": True, "content_b64": base64.b64encode(content).decode(), "sha256": sha256(content),
+        "path": path, "exists": True, "content_b64": _encode(content), "sha256": sha256(content),
         "is_symlink": False, "is_mount": False, "writable": {"ok": True, "detail": ""},
     }  # fmt: skip
 
 
 def _kept(workload: Workload, wanted: str | None) -> str | None:
-    return base64.b64encode(workload.text_of(wanted)).decode() if wanted else None
+    return _encode(workload.text_of(wanted)) if wanted else None
 
 
-def _former(workload: Workload, files: Files) -> FormerFiles:
-    return {"install_b64": _kept(workload, files.install), "runtime_b64": _kept(workload, files.runtime)}
+def _find_former(workload: Workload, shared_with: Sequence[str]) -> FormerFiles | None:
+    """Return the files from before the last switch to TimeLock. One that has joined since takes a sibling's."""
+    found = [workload.notes]
+    if shared_with and not (workload.notes.switch and workload.notes.switch.embedded):
+        with contextlib.suppress(Refusal):
+            secrets = workload.kubectl.get([name_notes(name) for name in shared_with])
+            others = [Notes.of(secret) for secret in secrets.values()]
+            found += [notes for notes in others if notes.switch and notes.switch.hold.key == str(workload.install)]
+    for notes in found:
+        if files := notes.switch and notes.switch.embedded:
+            runtime = _encode(notes.kept[files.runtime]) if files.runtime else None
+            return {"install_b64": _encode(notes.kept[files.install]), "runtime_b64": runtime}
+    return None
+
+
+def _encode(content: bytes) -> str:
+    return base64.b64encode(content).decode()
+
+
+def _read_rendered(
+    workload: Workload, environment: dict[str, str], earlier: Sequence[str]
+) -> tuple[TemplateInfo | None, FileInPod | None]:
+    """Return what is known of a workload's template, and the files that a pod which serves has made of it.
+
+    ``earlier`` are the pods that began before the file of a run was replaced. That run has had the proof.
+    """
+    renderers, settings = workload.templates.renderers, workload.settings
+    if not renderers:
+        return None, None
+    paths = [posixpath.normpath(path) for path in (settings.path, settings.runtime_path) if path]
+    key, renderer = next((key, renderers[path]) for key, path in zip(workload.keys, paths) if path in renderers)
+    pod = next((pod.name for pod in workload.ready_pods if pod.name not in earlier), None)
+    template: TemplateInfo = {"key": str(key), "container": renderer["name"], "pod": pod, "why_unread": None}
+    if pod is None or workload.notes.hold:
+        return {**template, "why_unread": None if workload.notes.epoch else "none serves."}, None
+    try:
+        install, *runtime = (workload.kubectl.read_file(pod, workload.container["name"], path) for path in paths)
+    except Refusal as refusal:
+        return {**template, "why_unread": refusal.found}, None
+    named = {name: value for name, value in environment.items() if f"${{{name}" in "".join([install, *runtime])}
+    return template, {"install": install, "runtime": next(iter(runtime), None), "environment": named}
 
 
 def _which_file(workload: Workload, key: Key) -> str:

@@ -69,6 +69,10 @@ class Kubectl:
     def log(self, pod: str, container: str, *options: str) -> str:
         return self._run("logs", pod, f"--container={container}", "--tail=200", "--limit-bytes=200000", *options)
 
+    def read_file(self, pod: str, container: str, path: str) -> str:
+        """Return the text of a file in a container that runs."""
+        return self._run("exec", pod, f"--container={container}", "--", "cat", path)
+
     def may(self, requests: Sequence[Object]) -> list[bool]:
         """Whether the login may do each of ``requests``, which are the resource attributes of a review."""
         review = {"apiVersion": "authorization.k8s.io/v1", "kind": "SelfSubjectAccessReview"}

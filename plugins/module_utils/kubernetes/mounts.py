@@ -31,16 +31,17 @@ class Key(NamedTuple):
         return self.source.startswith("secret/")
 
     def content(self, source: Object) -> bytes | None:
-        field, is_encoded = self._field(source)
+        field, is_encoded = self.find_field(source)
         value = source.get(field, {}).get(self.key)
         return None if value is None else base64.b64decode(value) if is_encoded else value.encode()
 
     def patch(self, source: Object, content: bytes) -> Object:
         """What gives this key of ``source`` the ``content``, and leaves the others."""
-        field, is_encoded = self._field(source)
+        field, is_encoded = self.find_field(source)
         return {field: {self.key: (base64.b64encode(content) if is_encoded else content).decode()}}
 
-    def _field(self, source: Object) -> tuple[str, bool]:
+    def find_field(self, source: Object) -> tuple[str, bool]:
+        """Return the field of ``source`` that has this key, and whether its values are in base64."""
         return ("binaryData", True) if self.key in source.get("binaryData", {}) else ("data", self.is_secret)
 
 
@@ -63,7 +64,7 @@ def keys_at(spec: Object, container: Object, path: str) -> list[Key]:
         raise Refusal("config-not-writable", found, f"If the path is wrong, correct it in the inventory. {_MOUNT_IT}")
     volume = volume_of(spec, mount)
     if mount.get("subPathExpr") or not volume.keys() & {"configMap", "secret", "projected"}:
-        raise Refusal("config-not-writable", f"{path} {_origin(spec, mount, volume)}.", _MOUNT_IT)
+        raise Refusal("config-not-writable", f"{path} {_origin(mount, volume)}.", _MOUNT_IT)
     inside = path_in_volume(mount, path)
     keys: list[Key] = []
     for source, items in sources_of(volume):
@@ -109,11 +110,8 @@ def sources_of(volume: Object) -> Iterator[tuple[str, list[Object]]]:
                 yield f"{kind.lower()}/{source.get('secretName') or source['name']}", source.get("items", [])
 
 
-def _origin(spec: Object, mount: Object, volume: Object) -> str:
+def _origin(mount: Object, volume: Object) -> str:
     if mount.get("subPathExpr"):
         return "is mounted by subPathExpr, which may give each pod another file"
-    for container in spec.get("initContainers", []):
-        if any(one["name"] == mount["name"] for one in container.get("volumeMounts", [])):
-            return f"is in the volume {mount['name']}, which the init container {container['name']} writes"
     kind = next((field for field in volume if field != "name"), "persistentVolumeClaim")
     return f"is in the volume {mount['name']} ({kind}), which is neither a ConfigMap nor a Secret"

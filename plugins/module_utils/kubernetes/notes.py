@@ -18,6 +18,7 @@ from typing import Any
 
 from ..look import Epoch
 from ..node.files.disk import sha256
+from ..node.files.epoch import Run
 from ..refusal import Refusal
 from .kubectl import Object, name_of
 
@@ -94,6 +95,7 @@ class Notes:
     given_up: Sequence[str] = ()  # Those of them for which a stop has waited in vain.
     stopped: bool = False  # A stop has ended under the hold, so that its text and its gate must be there. [0.5.0]
     former: Object = field(default_factory=dict)  # The fields of ``spec`` before a run changed them. [0.5.0]
+    replaced_at: float = 0.0  # If the last switch had no hold: when a deployment had replaced its file. [0.6.0]
     kept: Mapping[str, bytes] = field(default_factory=dict)  # Files by their SHA-256, each in a key of its own.
     later: Object = field(default_factory=dict, compare=False)
 
@@ -111,6 +113,15 @@ class Notes:
             found = f"{name_of(secret)}, in which runs keep the workload's files, is not as a run has left it."
             raise Refusal("config-changed", found, "Restore that Secret from a backup.") from None
 
+    @property
+    def is_restoring(self) -> bool:
+        """Whether a run puts the file back under pods that serve, and has not yet seen all replicas serve with it."""
+        return bool(self.replaced_at and self.switch and not (self.switch.served or self.hold))
+
+    def has_switch_by(self, run: Run) -> bool:
+        """Return whether ``run`` has held the workload under its present epoch, and has replaced that hold."""
+        return bool(self.switch and (self.switch.run_id, self.switch.hold.epoch) == (run.run_id, run.epoch))
+
     def without_hold(self) -> Notes:
         return replace(self, hold=None, staged=None, stopped=False)
 
@@ -123,7 +134,7 @@ class Notes:
 
     def data(self, before: Mapping[str, str]) -> dict[str, str]:
         """The Secret's ``data``. Of that from ``before``, a later release's keys stay, and the files that it names."""
-        left_out = ["kept", *(key for key in ("stopped", "former") if not getattr(self, key))]
+        left_out = ["kept", *(key for key in ("stopped", "former", "replaced_at") if not getattr(self, key))]
         text = json.dumps({key: value for key, value in _written(self).items() if key not in left_out})
         own = {_NOTES: text.encode(), **{_KEPT + one: self.kept[one] for one in self.needed()}}
         stays = {key: one for key, one in before.items() if not key.startswith(_KEPT) or key[len(_KEPT) :] in text}
@@ -132,6 +143,11 @@ class Notes:
 
 _RECORDS = {kind.__name__: kind for kind in (Files, Hold, Staged, Switch)}
 """In JSON such a record is a dictionary of one key, which is its name."""
+
+
+def name_notes(workload: str) -> str:
+    """Return the Secret with the notes of a ``workload``, such as ``deployment/orders``."""
+    return f"secret/atlasdb-timelock-{workload.replace('/', '-')}"
 
 
 def known_fields(record: Any) -> Object:

@@ -12,6 +12,7 @@ from typing import NamedTuple
 from ..refusal import Refusal
 from .kubectl import Object, name_of
 from .online import revisions_of
+from .sharing import find_sharing_workloads, refuse_other_readers
 from .workload import Workload
 from .writers import unknown_owners, unpaused
 
@@ -27,6 +28,8 @@ class Survey(NamedTuple):
 
     objections: list[Refusal]
     autoscalers: dict[str, int]
+    shared_with: Sequence[str] = ()
+    """The other workloads that mount its configuration."""
 
 
 def survey(workload: Workload) -> Survey:
@@ -38,8 +41,9 @@ def survey(workload: Workload) -> Survey:
     neighbours = workload.kubectl.find(",".join(f"{resource}.{group}" for resource, group in _NEIGHBOURS.items()))
     target = {"kind": workload.found["kind"], "name": workload.found["metadata"]["name"]}
     scalers = [one for one in neighbours if target.items() <= one["spec"].get("scaleTargetRef", {}).items()]
-    found += [*unpaused([*own, *scalers], workload.settings.paused), *_sharing(workload, neighbours)]
-    return Survey(found, {name_of(scaler): scaler["spec"]["maxReplicas"] for scaler in scalers})
+    found += [*unpaused([*own, *scalers], workload.settings.paused), *refuse_other_readers(workload, neighbours)]
+    most = {name_of(scaler): scaler["spec"]["maxReplicas"] for scaler in scalers}
+    return Survey(found, most, find_sharing_workloads(workload, neighbours))
 
 
 def _of_own(workload: Workload, own: Sequence[Object]) -> Iterator[Refusal]:
@@ -79,15 +83,3 @@ def _missing_rights(workload: Workload) -> Iterator[Refusal]:
     missing = [" ".join(right).strip() for right, may in zip(wanted, workload.kubectl.may(requests)) if not may]
     if missing:
         yield Refusal("workload-denied", f"In the namespace {namespace}, the login may not: {'; '.join(missing)}.")
-
-
-def _sharing(workload: Workload, neighbours: Sequence[Object]) -> Iterator[Refusal]:
-    specs = {pod.name: pod.spec for pod in workload.other_pods if pod.may_run}
-    for one in neighbours:
-        template = one["spec"].get("jobTemplate", one)["spec"].get("template")
-        reached = {each["type"] for each in one.get("status", {}).get("conditions", []) if each["status"] == "True"}
-        if template and name_of(one) != workload.name and not reached & {"Complete", "Failed"}:
-            specs[name_of(one)] = template["spec"]
-    for key in workload.keys:
-        if names := sorted(name for name, spec in specs.items() if workload.shares_with(spec) == key):
-            yield Refusal("config-shared", f"{key} is also mounted by {', '.join(names)}.")

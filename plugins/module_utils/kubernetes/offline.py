@@ -19,6 +19,7 @@ from ..refusal import Refusal
 from .mounts import mounts
 from .notes import Hold
 from .pods import seconds_of
+from .sharing import read_siblings, require_no_other_reader
 from .waits import seconds_to_end, seconds_to_start
 from .workload import Workload
 from .writers import writer_of
@@ -35,10 +36,11 @@ FENCE_IT = (
 )
 
 
-def hold(workload: Workload, run: Run, planned: Mapping[str, str]) -> None:
+def hold(workload: Workload, run: Run, planned: Mapping[str, str], is_sibling: bool = False) -> None:
     """Put the hold in the place of the configuration. ``planned`` has the pods that the plan has seen, by UID.
 
-    A file that somebody else has put there since is left as it is: ``require_held`` refuses it.
+    A file that somebody else has put there since is left as it is: ``require_held`` refuses it. For a sibling all is
+    done but that write.
     """
     notes, progress = workload.notes, workload.stop
     if notes.hold:
@@ -60,10 +62,21 @@ def hold(workload: Workload, run: Run, planned: Mapping[str, str]) -> None:
             workload.forbid_surge()
         if not is_hold(workload.content(workload.install)):
             progress.expiring = None
-        workload.write(workload.install, _text(workload, run, held))
-        progress.has_text = True
+        if not is_sibling:
+            _write_text(workload, run, held)
+            progress.has_text = True
     if progress.to_watch:
         progress.watched_until, progress.to_watch = time.monotonic() + progress.to_watch, 0.0
+
+
+def _write_text(workload: Workload, run: Run, held: Hold) -> None:
+    """Write the hold's text, once each sibling has its pods and its original on record. One text serves them all."""
+    signature = f"run {json.dumps(run.run_id)}, epoch {run.epoch}\n".encode()
+    if workload.siblings and signature in workload.content(workload.install):
+        return
+    for sibling in read_siblings(workload):
+        hold(sibling, run, {} if sibling.notes.has_switch_by(run) else sibling.planned, is_sibling=True)
+    workload.write(workload.install, _text(workload, run, held))
 
 
 def _notice_undoing(workload: Workload, held: Hold) -> None:
@@ -149,7 +162,8 @@ def stop(workload: Workload, run: Run, planned: Mapping[str, str], insists: bool
 
 def _watch(workload: Workload, run: Run, planned: Mapping[str, str]) -> None:
     """A pod that runs has read its file. So whoever answers the hold at once is found at no cost to the service."""
-    progress, is_new = workload.stop, workload.notes.hold is None
+    progress, held = workload.stop, workload.notes.hold
+    is_new = held is None or bool(workload.siblings and held.epoch == run.epoch and not workload.is_gated)
     if not progress.watched_until:
         progress.to_watch = progress.to_watch or workload.settings.watch_seconds
     while True:
@@ -157,7 +171,8 @@ def _watch(workload: Workload, run: Run, planned: Mapping[str, str]) -> None:
         if is_new and not workload.has_known_file:
             workload.note(replace(workload.notes, hold=None, staged=None))
             workload.forget_pods_in_sight()
-            raise Refusal("config-changed", f"{progress.undoings[-1]} with another configuration.", _PAUSE_IT)
+            undoing = progress.undoings[-1:] or [f"Somebody has overwritten {workload.install}"]
+            raise Refusal("config-changed", f"{undoing[0]} with another configuration.", _PAUSE_IT)
         _refuse_a_second_undoing(workload)
         if workload.read_at >= progress.watched_until:
             return
@@ -240,9 +255,7 @@ def prove(workload: Workload) -> list[dict[str, Any]]:
         undoing = workload.stop.undoings[-1:] or [f"The hold of {workload.name} is not in place"]
         raise Refusal("hold-impossible", f"{undoing[0]}.", _PAUSE_IT)
     require_ended(workload)
-    if others := [pod.name for pod in workload.other_pods if pod.may_run and workload.shares_with(pod.spec)]:
-        found = f"Pods that are not those of {workload.name} have its configuration, and may run: {_names(others)}."
-        raise Refusal("node-still-running", found, "Delete them, without --force, and wait until they are gone.")
+    require_no_other_reader(workload)
     ended = "the containers of every pod were seen to have ended" if held.seen else "no pod was seen"
     if workload.unproved:
         why = "the fence stands in for it" if workload.settings.fenced else "accepted unproven"

@@ -18,6 +18,7 @@ from . import offline
 from .cause import cause_of
 from .kubectl import FIELD_MANAGER, name_of
 from .pods import is_gated
+from .replaced_file import replace_pods_with_hold
 from .switching import last_switch
 from .waits import seconds_to_start
 from .workload import Stop, Workload
@@ -52,6 +53,9 @@ def await_service(workload: Workload, run: Run) -> dict[str, Any]:
         waited = (time.monotonic() - since) / max(patience, 1)
         if workload.serves and workload.is_observed and not workload.skipped and (waited > 1 or not _rolls(workload)):
             break
+        if waited <= 1 and replace_pods_with_hold(workload):
+            workload.read_later()
+            continue
         failing = sum(pod.is_crash_looping(workload.container["name"]) for pod in workload.live_pods)
         if waited > 1 or (not workload.ready_pods and failing >= min(_COMMON, replicas)):
             _make_pod(workload, replicas, 0)
@@ -93,11 +97,12 @@ def _make_pod(workload: Workload, replicas: int, place: int) -> None:
 
 
 def _rewritten(workload: Workload, run: Run) -> Refusal:
-    """Hold and stop the workload again."""
+    """Hold and stop the workload again, unless the run has only put its file back under pods that serve."""
     writer = writer_of(workload.objects[workload.install.source], workload.install.key)
-    workload.note(replace(workload.notes, staged=None))
-    workload.stop = Stop()
-    offline.stop(workload, run, {}, insists=True)
+    if not workload.notes.is_restoring:
+        workload.note(replace(workload.notes, staged=None))
+        workload.stop = Stop()
+        offline.stop(workload, run, {}, insists=True)
     found = f"{writer} has rewritten {workload.install} during the start of {workload.name}."
     return Refusal("config-rewritten", found, "Pause whatever deploys it.")
 

@@ -13,7 +13,7 @@ from __future__ import annotations
 import posixpath
 import re
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
@@ -22,9 +22,10 @@ from ..node.files.epoch import Run, is_new_run
 from ..node.files.names import is_hold
 from ..refusal import Refusal
 from .kubectl import Kubectl, Object, Runner
-from .mounts import Key, container_with, keys_at, mounts
-from .notes import Files, Hold, Notes
+from .mounts import Key, container_with, mounts
+from .notes import Files, Hold, Notes, name_notes
 from .pods import EXPIRED_SECONDS, HELD, Pod, is_gated
+from .templates import Templates
 
 HELD_BY = "atlasdb.timelock/held-by"
 _UNIT = re.compile(r"(deployment|statefulset)/[a-z0-9][a-z0-9.-]*")
@@ -46,6 +47,9 @@ class Settings(NamedTuple):
     context: str
     namespace: str
     container: str
+    templates: Mapping[str, str]
+    lock_path: str
+    """A file of this run, by which the calls for workloads with the same configuration take turns."""
     paused: Sequence[str]
     has_checker: bool
     fenced: bool
@@ -95,9 +99,15 @@ class Workload:
         self.settings, self.name = settings, settings.unit.lower()
         if not _UNIT.fullmatch(self.name):
             found = f"atlasdb_service_unit is {settings.unit}, and neither deployment/NAME nor statefulset/NAME."
-            raise Refusal("workload-unsupported", found, "Correct it. No other kind of workload can be moved.")
+            do = "Correct it. A Job or a CronJob needs no host in the inventory: it moves along while it is suspended."
+            raise Refusal("workload-unsupported", found, do)
         self.kubectl = Kubectl(settings.context, settings.namespace, check_mode, runner)
-        self.notes_name = f"secret/atlasdb-timelock-{self.name.replace('/', '-')}"
+        self.notes_name = name_notes(self.name)
+        self.templates = Templates(settings.templates, self.kubectl)
+        self.siblings: list[Workload] = []
+        self.other_nodes: Sequence[str] = ()
+        self.planned: Mapping[str, str] = {}
+        """See sharing.py: the workloads with the same file, all nodes that mount it, and a sibling's planned pods."""
         self.began = self.read_at = time.monotonic()
         self.changed = False
         self.objects: dict[str, Object] = {}
@@ -153,7 +163,7 @@ class Workload:
             raise Refusal("plan-stale", found, "Find out who has replaced it. A new run takes it as it is then.")
         paths = [posixpath.normpath(path) for path in (self.settings.path, self.settings.runtime_path) if path]
         self.container = container_with(self.spec, paths[0], self.settings.container)
-        possible = {path: keys_at(self.spec, self.container, path) for path in paths}
+        possible = {path: self.templates.find_keys(self.spec, self.container, path) for path in paths}
         sources = sorted({key.source for keys in possible.values() for key in keys})
         if sources != self._sources:
             self._sources = sources

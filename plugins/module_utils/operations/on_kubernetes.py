@@ -22,6 +22,8 @@ from ..kubernetes.chart_patch import patch_of
 from ..kubernetes.info import look
 from ..kubernetes.kubectl import Runner, Unsettled, WouldChange
 from ..kubernetes.notes import Files
+from ..kubernetes.replaced_file import replace_later_pods
+from ..kubernetes.sharing import link_siblings, read_siblings, take_turn
 from ..kubernetes.trial.reach import reach
 from ..kubernetes.workload import Deleted, Settings, Workload
 from ..node.files.epoch import Run
@@ -40,6 +42,9 @@ _SERVICE = {
     "start_timeout": {"type": "int", "default": 300},
     "watch_seconds": {"type": "int", "default": 5},
     "paused": {"type": "list", "elements": "str", "default": []},
+    "templates": {"type": "dict", "default": {}},
+    "siblings": {"type": "list", "elements": "dict", "default": []},
+    "lock_path": _TEXT,
     "reports": {"type": "path", "default": ""},
 }  # fmt: skip
 """What counts for a workload of the option ``service``."""
@@ -76,9 +81,14 @@ def on_kubernetes(module: str, arguments: Parameters, check_mode: bool, runner: 
 def _work(module: str, parameters: Parameters, check_mode: bool, runner: Runner, result: Result) -> None:
     paths = {key: parameters[key] for key in ("path", "runtime_path")}
     may_try = parameters["service"].pop("may_try") and not check_mode
+    siblings = parameters["service"].pop("siblings")
     settings = Settings(service=parameters["service_name"], **paths, **parameters["service"])
     run = run_of(dict(parameters)) if module in _EFFECTS else None
     workload = Workload(settings, run, check_mode, runner)
+    if run:
+        # Only a stop asks what has become of the pods that the plan has seen.
+        others: list[Any] = siblings if module == "node_offline" else [{**one, "pods": []} for one in siblings]
+        link_siblings(workload, others, lambda its: Workload(its, run, check_mode, runner))
 
     def attempt() -> None:
         if module == RELEASE_PODS:
@@ -141,8 +151,7 @@ def _stage(workload: Workload, _run: Run, parameters: Parameters, _result: Resul
 
 def _offline(workload: Workload, run: Run, parameters: Parameters, result: Result) -> None:
     state, planned = parameters["state"], {one["start"]: one["pid"] for one in parameters["planned"]}
-    switch = workload.notes.switch
-    if switch and (switch.run_id, switch.hold.epoch) == (run.run_id, run.epoch):
+    if workload.notes.has_switch_by(run):
         planned = {}  # this run has stopped them before, and has noted each whose end it did not see
     if state == "held":
         offline.hold(workload, run, planned)
@@ -163,20 +172,33 @@ def _offline(workload: Workload, run: Run, parameters: Parameters, result: Resul
 
 def _online(workload: Workload, run: Run, parameters: Parameters, result: Result) -> None:
     forward, was_held = parameters["state"] == "timelock", workload.notes.hold is not None
-    if forward:
-        require_handover(parameters["handover"], run)
-        switching.switch_in(workload, run, parameters["looked_at"] and Files(**parameters["looked_at"]))
-    else:
-        switching.put_back(workload, run, parameters["state"] == "kept")
+    with take_turn(workload):
+        if forward:
+            require_handover(parameters["handover"], run)
+            switching.switch_in(workload, run, parameters["looked_at"] and Files(**parameters["looked_at"]))
+        else:
+            switching.put_back(workload, run, parameters["state"] == "kept")
     result.update(proof=None, proofs=[], started=result.get("started", False))
+    was_held = was_held or bool(workload.siblings and workload.notes.has_switch_by(run))
     result["switched"] = result.get("switched") or was_held
     if forward and not parameters["start"]:
         result["proofs"] = [switching.prove_configured(workload)]
     elif parameters["start"] and (forward or switching.last_switch(workload) == PUT_BACK):
-        result["started"] |= online.release(workload, at_least=int(forward))
+        result["started"] |= _start_pods(workload, at_least=int(forward))
         _await_service(workload, run, result)
     else:
         workload.let_pods_go()
+
+
+def _start_pods(workload: Workload, at_least: int) -> bool:
+    """Start the workload with its siblings, whose pods it may need for a quorum. Return whether that was needed."""
+    if workload.notes.is_restoring:
+        replace_later_pods(workload)
+    is_started = online.release(workload, at_least)
+    for sibling in read_siblings(workload):
+        if sibling.is_gated and not sibling.notes.hold and switching.last_switch(sibling):
+            online.release(sibling, at_least)
+    return is_started or bool(workload.siblings and workload.notes.switch and not workload.notes.switch.served)
 
 
 def _await_service(workload: Workload, run: Run, result: Result) -> None:

@@ -64,6 +64,8 @@ class Course:
     turns: tuple[list[str], ...] = ()
     left_out: Mapping[str, Refusal] = field(default_factory=dict)
     only_back: bool = False
+    in_place: tuple[str, ...] = ()
+    """The workloads that get their file for TimeLock back without a stop."""
 
 
 def in_turns(down: list[str], nodes: list[str]) -> tuple[list[str], ...]:

@@ -16,6 +16,7 @@ from ..refusal import Refusal
 from .checks.manual_migration import needed_repair
 from .checks.node_checks import DOWN
 from .checks.record_checks import refuse_locked
+from .checks.replaced_files import has_old_file_back
 from .confirmation import confirmed_on_record, unproved_nodes, with_confirmed
 from .course import MOVES, NEW_LIST, RENAME, REVERSE, ROLLING
 from .facts import Service
@@ -133,6 +134,7 @@ def _wanted(service: Service) -> Call | None:
         return Call(_for(service, "repair.yml") if service.confirmed_down else "repair.yml", Choice(repair=True))
     # The command for the whole fleet keeps the --limit of this call, which may have left a node out.
     is_whole = all(node.facts for node in service.nodes) and not service.confirmed_down
+    is_whole = is_whole and not any(has_old_file_back(service, node) for node in service.read)
     do = MIGRATE_ALL if is_whole else _for(service, MIGRATE_ALL)
     return None if service.done or service.request.is_new else Call(do, Choice())
 

@@ -212,8 +212,12 @@ class Node:
 
     @property
     def is_stuck(self) -> bool:
-        """A node that does not serve is stuck if its process runs, is past its start, and has no ready pod."""
-        return self.running and not self.may_be_starting and not self.workload.get("ready")
+        """A node that does not serve is stuck if its process runs, is past its start, and has no ready pod.
+
+        Nor may a workload with the same file have one, since that would be stopped along.
+        """
+        has_ready_pod = self.workload.get("ready") or self.workload.get("ready_beside")
+        return self.running and not self.may_be_starting and not has_ready_pod
 
     @property
     def is_held_and_down(self) -> bool:

@@ -17,7 +17,9 @@ from .checks import first_start, node_checks, store_checks, timelock_checks, wal
 from .checks.configuration_checks import is_on_another_timelock, lists_of_servers
 from .checks.manual_migration import needed_repair, requested_repair
 from .checks.reach_checks import check_nodes_reach_timelock
+from .checks.replaced_files import advise_by_pods, find_old_files, note_spared_pods
 from .checks.second_service import find_second_service
+from .checks.templates import check_templates
 from .checks.timestamp_source_checks import find_drift, note_rewritten_at_start
 from .checks.workloads import check_workloads, find_leaderless_pods
 from .confirmation import note_confirmed
@@ -28,6 +30,7 @@ from .nodes import HELD
 from .procedures import migrate, new_service, put_back, rehearsal, rename, rollback as reverse, server_list
 from .service_plan import ServicePlan
 from .sessions import others as other_sessions, visibility as session_visibility
+from .siblings import check_siblings, describe_siblings, plan_course
 
 _UNSOUND = ("bound-", "store-reactivated", "config-mixed-active", "timelock-behind", "kvs-identity")
 """The prefixes of the codes that indicate a problem with the store."""
@@ -45,8 +48,9 @@ def procedure_for(request: Request) -> ModuleType:
 def plan_service(service: Service, inventory_refusals: Iterable[Refusal | str]) -> ServicePlan:
     """``inventory_refusals`` come from the inventory's checks."""
     procedure = procedure_for(service.request)
-    present, course = sides.without_absent(service, procedure.course)
-    findings = [finding for check in (check_workloads, *procedure.CHECKS) for finding in check(present, course)]
+    present, course = plan_course(service, procedure.course)
+    checks = (check_workloads, check_siblings, check_templates, *procedure.CHECKS)
+    findings = [finding for check in checks for finding in check(present, course)]
     findings += _shown_by_absent(service, present, procedure, findings)
     by_inventory = list(inventory_refusals)
     sound = service.state is not None and not _unsound([*by_inventory, *findings])
@@ -60,12 +64,13 @@ def plan_service(service: Service, inventory_refusals: Iterable[Refusal | str]) 
     if todo == NEW:
         notes.append(new_service.NOTE)
     if todo in MOVES:
-        notes += node_checks.note_left_out(course) + note_confirmed(service)
+        notes += node_checks.note_left_out(course) + note_confirmed(service) + note_spared_pods(course)
         stopped = [node for node in service.nodes if node.name in course.stop]
         notes += node_checks.note_stopped_along(stopped) + node_checks.note_unchecked_includes(stopped)
         notes += node_checks.note_inventory_slips(stopped) + node_checks.note_lost_settings(stopped)
     drifted = find_drift(service) + find_second_service(service) + find_leaderless_pods(service)
-    drifted += wall_clock_checks.find_timestamps_going_back(service)
+    drifted += wall_clock_checks.find_timestamps_going_back(service) + find_old_files(service)
+    refusals, drifted = advise_by_pods(service, refusals), advise_by_pods(service, drifted)
     plan = _seen(service)._replace(
         refusals=[refusal.result() for refusal in refusals], drifted=[one.result() for one in drifted], notes=notes
     )
@@ -174,6 +179,8 @@ def _with_run(plan: ServicePlan, service: Service, course: Course, todo: str) ->
     return plan._replace(
         todo=todo,
         nodes_to_stop=list(course.stop),
+        in_place=list(course.in_place),
+        siblings=describe_siblings(service),
         turns=list(course.turns),
         corrected=corrected,
         rehearsal=ROLLING if service.request.rehearsal and course.turns else service.request.rehearsal,

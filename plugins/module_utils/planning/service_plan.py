@@ -13,6 +13,7 @@ from __future__ import annotations
 from typing import Any, Literal, Mapping, NamedTuple, Sequence, TypedDict, Union
 
 from ..identity import Identity
+from ..look import Sibling
 from ..run.journal_line import Witness
 from ..stores.clients.sessions import View
 from ..stores.record import Fence, FlatRecord, Rehearsed, TaskFiles
@@ -173,6 +174,10 @@ class ServicePlan(NamedTuple):
     """0.1.0: Who invalidates the store: "manual" is a run, and "automated" the client."""
     nodes_to_stop: Sequence[str] = ()
     """0.1.0: The nodes that the run holds and stops."""
+    in_place: Sequence[str] = ()
+    """0.6.0: The workloads that get their file for TimeLock back without a stop."""
+    siblings: Mapping[str, list[Sibling]] = NOTHING
+    """0.6.0: For each workload, the others of the service that mount its file."""
     diffs: Mapping[str, str] = NOTHING
     """0.1.0: The change to the files of each node that gets new ones."""
     fence: Fence | None = None

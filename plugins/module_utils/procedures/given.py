@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
+from ..look import Sibling
 from ..planning.course import MIGRATE, REVERSE
 from ..planning.service_plan import NOTHING, ServicePlan
 from ..planning.starts import EMBEDDED, timelock_side
@@ -129,6 +130,8 @@ class Part(NamedTuple):
     fenced: bool
     watches_store: bool
     """Whether the stop is followed by a fence, or by a check on the store's hosts."""
+    siblings: list[Sibling]
+    """The other workloads of the service that mount its file."""
 
 
 @dataclass

@@ -182,6 +182,7 @@ def _part_of(node: str, known: Known) -> Part:
         is_accounted_for=node in plan.accounted_for, anew=node in plan.corrected, new_list=_gets_new_list(node, known),
         has_stop_hook=known.has_stop_hook, fenced=goes_on and known.fenced,
         watches_store=goes_on and (known.fenced or known.view["kind"] == HOSTS),
+        siblings=plan.siblings.get(node, []),
     )  # fmt: skip
 
 
@@ -195,7 +196,7 @@ def _gets_new_list(node: str, known: Known) -> bool:
 
 def _nodes_to_stage(plan: ServicePlan) -> list[str]:
     """Before any is put back, all nodes stage: each then obeys this run, and shows that it is as it was planned."""
-    nodes = plan.nodes if plan.todo == GO_BACK and plan.resuming else plan.nodes_to_stop
+    nodes = plan.nodes if plan.todo == GO_BACK and plan.resuming else [*plan.nodes_to_stop, *plan.in_place]
     return [node for node in nodes if node not in plan.nodes_left_out]
 
 

@@ -6,12 +6,15 @@
 
 from __future__ import annotations
 
+import hashlib
 import os
 import re
 import secrets
 import shlex
 import subprocess
 from collections.abc import Mapping
+
+from ansible import constants
 
 from ...module_utils.node.commands.program import Answer
 from ...module_utils.node.files.disk import FREE_SPACE
@@ -94,6 +97,8 @@ def call_workload(module: str, arguments: Mapping, check_mode: bool) -> dict:
     namespace = service.get("namespace") or context.namespace
     key = f"{context.name}/{namespace}/{service.get('unit')}"
     bound = {**service, "context": context.name, "namespace": namespace, "uid": find_uid(key)}
+    digest = hashlib.sha256(str(arguments.get("service_name")).encode()).hexdigest()
+    bound["lock_path"] = os.path.join(constants.DEFAULT_LOCAL_TMP, f"workloads-{digest}")
     result = on_kubernetes(module, {**arguments, "service": bound}, check_mode, run_kubectl)
     if "workload" in result:
         bind_workload(key, result["workload"]["uid"])

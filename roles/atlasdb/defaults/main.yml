@@ -22,6 +22,7 @@ atlasdb_manager_command: ""
 atlasdb_kubernetes_context: ""
 atlasdb_kubernetes_namespace: ""
 atlasdb_kubernetes_container: ""
+atlasdb_kubernetes_templates: {}
 atlasdb_kubernetes_paused: []
 atlasdb_kubernetes_watch_seconds: 5
 atlasdb_service_ports: []

@@ -149,6 +149,13 @@ argument_specs:
         version_added: 0.4.0
         description:
           - The container with the service. By default it is the only one that mounts O(atlasdb_config_path).
+      atlasdb_kubernetes_templates:
+        type: dict
+        default: {}
+        version_added: 0.6.0
+        description:
+          - For a file that an init container writes, the path of its template in that container, by the path of the
+            file. It is needed only if the names of the files do not tell.
       atlasdb_kubernetes_paused:
         type: list
         elements: str

@@ -29,6 +29,8 @@ atlasdb_workload: >-
     'context': atlasdb_kubernetes_context,
     'namespace': atlasdb_kubernetes_namespace,
     'container': atlasdb_kubernetes_container,
+    'templates': atlasdb_kubernetes_templates,
+    'siblings': timelock_part.siblings | default([]),
     'paused': atlasdb_kubernetes_paused,
     'watch_seconds': atlasdb_kubernetes_watch_seconds,
     'stop_timeout': atlasdb_stop_timeout,

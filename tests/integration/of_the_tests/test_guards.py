@@ -23,6 +23,7 @@ OWNERSHIP = f"{UNITS}/node/processes/test_ownership.py"
 SWITCHING = f"{UNITS}/node/files/test_switching.py"
 WORKLOAD = f"{UNITS}/kubernetes/test_handover.py"
 WRITERS = f"{UNITS}/kubernetes/test_other_writers.py"
+SHARED = f"{UNITS}/kubernetes/test_shared_file.py"
 NEXT = f"{PLAN}/test_next_command.py"
 STORE = "tests/integration/postgres/test_postgres_store.py"
 MODULES = "tests/integration/postgres/test_kvs_modules.py"
@@ -74,8 +75,25 @@ GUARDS = {
         f"{WRITERS}::test_no_answer_to_a_rehearsal_makes_two_embedded_pods_and_one_serves_in_the_end", "True",
     ),
     "no_other_pod_has_the_configuration": Guard(
-        "kubernetes/offline.py", "pod.may_run and workload.shares_with(pod.spec)",
+        "kubernetes/sharing.py", "pod.may_run and workload.shares_with(pod.spec)",
         f"{WORKLOAD}::test_a_pod_of_nobody_with_the_configuration_is_found_by_the_plan_and_by_the_proof",
+    ),
+    "a_shared_file_is_switched_only_when_all_its_pods_have_ended": Guard(
+        "kubernetes/switching.py", "[workload, *workload.siblings]",
+        f"{SHARED}::test_a_siblings_pod_that_is_not_seen_to_end_keeps_the_file_from_being_switched", "[workload]",
+    ),
+    "a_job_with_the_configuration_stays_suspended": Guard(
+        "kubernetes/sharing.py", 'not job["spec"].get("suspend")',
+        f"{SHARED}::test_a_job_counts_in_the_plan_and_in_the_proof_unless_it_is_suspended_or_over",
+    ),
+    "a_template_is_what_the_service_reads": Guard(
+        "planning/checks/templates.py", 'node.config.get("differs_in_pod")',
+        f"{PLAN}/test_siblings.py::test_a_template_needs_a_pod_that_bears_it_out",
+    ),
+    "no_pod_is_spared_that_may_have_a_block": Guard(
+        "planning/checks/replaced_files.py", "has_ended(service) and service.record.began",
+        f"{PLAN}/test_siblings.py::test_the_workload_is_stopped_unless_a_pod_is_known_to_serve_on_timelock",
+        "service.record.began",
     ),
     "no_second_pod_starts_beside_a_lost_one": Guard(
         "kubernetes/switching.py", "held.replicas == 1",

@@ -19,7 +19,7 @@ from ...refusal import Refusal
 from ...timelock.servers import in_order
 from ..course import RENAME, REVERSE
 from ..grouping import grouped
-from ..nodes import TIMELOCK, FleetNode, config_of
+from ..nodes import TIMELOCK, FleetNode, Node, config_of
 from ..store_look import Stores
 from .version_checks import check_server_is_safe
 
@@ -152,7 +152,7 @@ def shared_nodes(services: Members) -> dict:
                 files[same].append((name, node))
     refusals = {}
     for found in files.values():
-        if len(found) > 1:
+        if len(found) > 1 and not _are_siblings(found):
             names = ", ".join(sorted(node["name"] for _service, node in found))
             words = (
                 f"The nodes {names} are one machine, and have one configuration file there:"
@@ -169,6 +169,12 @@ def shared_nodes(services: Members) -> dict:
                     "inventory-node-shared", f"The nodes {names} have the same {what} ({shown}) on the host {host}."
                 )
     return refusals
+
+
+def _are_siblings(found: list) -> bool:
+    """Return whether the nodes with one file, each ``found`` with its service, are different workloads of one."""
+    workloads = {Node.of(node).workload.get("uid") for _service, node in found} - {None}
+    return len(workloads) == len(found) and len({service for service, _node in found}) == 1
 
 
 def _means(node: FleetNode) -> dict:

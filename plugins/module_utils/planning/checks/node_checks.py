@@ -56,7 +56,7 @@ def check_nodes_ready(service: Service, course: Course, sound: bool) -> list[Ref
 
 def _objected(node: Node, course: Course) -> list[Refusal]:
     """Refusals for what would go wrong when ``node`` is stopped and started."""
-    if node.config and node.name not in course.stop and node.mode != HELD:
+    if node.config and node.name not in (*course.stop, *course.in_place) and node.mode != HELD:
         return []
     return [node.refusal(one) for one in node.probe.get("objections", []) if one["is_grave"]]
 

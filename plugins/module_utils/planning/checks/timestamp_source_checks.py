@@ -21,6 +21,7 @@ from .closed_store import find_unrecorded_invalidation, has_kept_nodes_off_timel
 from .configuration_checks import is_on_another_timelock
 from .manual_migration import refuse_unseen_nodes
 from .record_checks import check_record_knows_runs
+from .replaced_files import has_old_file_back
 
 
 def check_nodes_restarted(service: Service, _course: Course) -> list[Refusal]:
@@ -281,7 +282,7 @@ def _drifted(service: Service) -> list[Refusal]:
     found = [] if service.run_is_at_it else _old_running(service) + _on_two_namespaces(service)
     if not service.whole or service.record.unfinished:
         return found
-    return found + _switched_back(service.nodes)
+    return found + _switched_back(node for node in service.nodes if not has_old_file_back(service, node))
 
 
 def _switched_back(nodes: Iterable[Node], do: str | None = None) -> list[Refusal]:
@@ -324,7 +325,7 @@ def _old_running(service: Service) -> list[Refusal]:
             f"{node.name} runs with its old configuration ({node.mode}), and the store is invalidated.",
         )
         for node in service.nodes
-        if node.runs_old
+        if node.runs_old and not has_old_file_back(service, node)
     ]
 
 

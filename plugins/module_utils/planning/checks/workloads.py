@@ -15,6 +15,7 @@ from ..facts import Findings, Service
 from ..nodes import TIMELOCK, Node
 from ..store_look import asks_for_fence, will_be_fenced
 from .client_migration import AUTOMATED
+from .replaced_files import has_old_file_back
 
 _UNSUPPORTED = "workload-unsupported"
 _LOOPBACK = re.compile(r"localhost|::1|127(\.[0-9]+){3}")
@@ -68,7 +69,8 @@ def _procedure(service: Service, node: Node) -> Iterator[Refusal]:
 
 def _rollout(service: Service, node: Node) -> Iterator[Refusal]:
     """The start by a run, and an old file that has come back, leave rollouts that only a run can end."""
-    if node.workload["rollout"] and not (_is_left_by_a_run(service) or node.was_switched_back):
+    has_old_file = node.was_switched_back or has_old_file_back(service, node)
+    if node.workload["rollout"] and not (_is_left_by_a_run(service) or has_old_file):
         found = f"{node.name}: a rollout of {node.workload['name']} is under way: {node.workload['rollout']}."
         yield Refusal("workload-rollout", found)
 
@@ -138,7 +140,8 @@ def find_leaderless_pods(service: Service) -> list[Refusal]:
 
 def _surge(service: Service, node: Node) -> Iterator[str]:
     """With several replicas there is a leader block, under which one more pod does no harm."""
-    if node.workload.get("can_surge") and service.request.direction in (MIGRATE, REVERSE):
+    may_be_embedded = service.request.direction in (MIGRATE, REVERSE) and not has_old_file_back(service, node)
+    if node.workload.get("can_surge") and may_be_embedded:
         yield (
             f"{node.name}: a rollout of {node.workload['name']} starts a second pod beside its only one, and with"
             " embedded timestamps these then go back. The run sets the strategy Recreate, and leaves it so unless the"

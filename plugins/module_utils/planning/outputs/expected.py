@@ -110,7 +110,7 @@ def expected_times(
     times = {name: _among(alone.get(name, usual), at_once.get(name, 1)) for name in moving}
     queue = (own.whole for own in times.values())
     run = sum(_wave_seconds(islice(queue, size), batches["at_once"]) for size in waves)
-    outages = {name: times[name].outage for name in alone}
+    outages = {name: 0.0 if moving[name].in_place else times[name].outage for name in alone}
     return {"outage_seconds": outages, "run_seconds": round(run, 1), "lines": [_describe_run(run, now), *assumed]}
 
 

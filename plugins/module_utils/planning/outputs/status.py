@@ -144,6 +144,9 @@ def trouble(service: ServicePlan, now: dict, command_for: CommandFor) -> list:
     if service.todo == NEW:
         return []
     conditions = condition_lines(conditions_of(service))
+    if service.in_place and (do := _next(service).do):
+        when = "When the refusals are fixed, put" if _next(service).refusals else "Put"
+        return [f"Stop no pod. {when} the file for TimeLock back. That costs no outage. Type: {command_for(do) or do}"]
     if now["do"] == WAIT:
         return [f"{describe_service(service)}.", *conditions]
     if not (is_amiss or now["again"]):

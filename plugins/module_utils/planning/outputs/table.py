@@ -81,7 +81,8 @@ def diff_lines(plans: Mapping[str, ServicePlan]) -> list[str]:
 
 def rehearsal_lines(plans: Mapping[str, ServicePlan]) -> list[str]:
     """Whether and when each service that is to be migrated was rehearsed."""
-    last = {name: plan.rehearsed for name, plan in plans.items() if plan.todo == MIGRATE and not plan.resuming}
+    begun = {name for name, plan in plans.items() if plan.resuming or plan.in_place}
+    last = {name: plan.rehearsed for name, plan in plans.items() if plan.todo == MIGRATE and name not in begun}
     said = [f"{name}: rehearsed at {one['at']}, {_how(one)}." for name, one in last.items() if one]
     never = [name for name, one in last.items() if not one]
     return said + ([f"Not rehearsed: {', '.join(never)}. rehearse.yml does that."] if never else [])

@@ -126,13 +126,6 @@ def test_a_pod_that_mounts_only_other_keys_does_not_share_the_file():
         ),
         (spec_with({"hostPath": {}}), "neither a ConfigMap nor a Secret"),
         (spec_with({"configMap": {"name": "o"}}, subPathExpr="$(POD)"), "subPathExpr"),
-        (
-            {
-                **spec_with({"emptyDir": {}}),
-                "initContainers": [{"name": "render", "volumeMounts": [{"name": "config"}]}],
-            },
-            "the init container render writes",
-        ),
     ],
 )
 def test_a_file_that_no_run_can_write_is_refused_with_its_origin(spec, said):

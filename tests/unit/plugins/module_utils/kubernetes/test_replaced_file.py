@@ -1,0 +1,115 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A deployment has brought the old file back: the pods are told apart, and those on TimeLock are never stopped."""
+
+from __future__ import annotations
+
+import itertools
+import time
+
+import pytest
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.kubernetes.cluster import (
+    NEW,
+    OLD,
+    Cluster,
+    Run,
+)
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.kubernetes.test_shared_file import (
+    is_killed_at,
+)
+
+
+class Dated(Cluster):
+    """It says when each pod was made, and when the file was written."""
+
+    def _date(self):
+        return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(1_800_000_000 + self.now))
+
+    def _add(self, kind, name, **fields):
+        added = super()._add(kind, name, **fields)
+        added["metadata"]["creationTimestamp"] = self._date()
+        return added
+
+    def _sign(self, manager, keys):
+        fields = {"f:data": {f"f:{key}": {} for key in keys}}
+        entry = {"manager": manager, "time": self._date(), "fieldsV1": fields}
+        metadata = self.objects["configmap/orders"]["metadata"]
+        for other in metadata.setdefault("managedFields", []):
+            other["fieldsV1"]["f:data"] = {key: {} for key in other["fieldsV1"]["f:data"].keys() - fields["f:data"]}
+        metadata["managedFields"].append(entry)
+
+    def write_file(self, files, manager="deployer"):
+        super().write_file(files, manager)
+        self._sign(manager, files)
+
+    def patch(self, found, patch):
+        if found["kind"] != "ConfigMap":
+            return super().patch(found, patch)
+        super().patch(found, patch)
+        self._sign("atlasdb-timelock", patch["data"])
+        self.sleep(1)
+        return self.get(["configmap/orders"])["configmap/orders"]
+
+
+def drifted(monkeypatch):
+    """Two pods serve on TimeLock, and a third has the old file, with which it hangs."""
+    cluster = Dated().stand_in(monkeypatch)
+    Run(1).migrate()
+    cluster.sleep(10)
+    cluster.quorum = 9
+    cluster.deploy(OLD, replicas=3)
+    cluster.sleep(10)
+    return cluster
+
+
+def restore(epoch):
+    run = Run(epoch)
+    facts = run.info()
+    staged = {} if facts["as_switched"] else run.stage()
+    return [staged, run.start(looked_at={name: file["sha256"] for name, file in facts["files"].items()})]
+
+
+def test_each_pod_is_told_by_its_start(monkeypatch):
+    drifted(monkeypatch)
+    replaced = Run(2).info()["workload"]["replaced"]
+    assert (replaced["earlier"], replaced["later"]) == (["pod/orders-3", "pod/orders-4"], ["pod/orders-5"])
+    assert replaced["serving"] == 2 and replaced["command"].endswith("kubectl delete pod/orders-5")
+
+
+def test_nothing_is_told_without_the_time_of_the_write(monkeypatch):
+    drifted(monkeypatch).objects["configmap/orders"]["metadata"]["managedFields"] = []
+    assert Run(2).info()["workload"]["replaced"] is None
+
+
+def test_nothing_is_told_while_a_pod_from_before_the_switch_may_live(monkeypatch):
+    cluster = Dated().stand_in(monkeypatch)
+    cluster.lost = {"pod/orders-1"}
+    Run(1, fenced=True).migrate()
+    cluster.write_file(OLD)
+    assert Run(2).info()["workload"]["replaced"] is None
+
+
+def test_the_file_is_put_back_and_only_the_wrong_pod_ends_wherever_the_first_run_dies(monkeypatch):
+    for write in itertools.count(1):
+        cluster = drifted(monkeypatch)
+        was_killed = is_killed_at(cluster, write, lambda: restore(2))
+        assert [result["msg"] for result in restore(3) if result.get("failed")] == []
+        assert cluster.files == NEW and [pod["read"] for pod in cluster.pods] == [NEW] * 3
+        assert [pod["metadata"]["name"] for pod in cluster.pods][:2] == ["orders-3", "orders-4"]
+        if not was_killed:
+            break
+    assert write > 5
+
+
+@pytest.mark.parametrize("seconds", [0, 2])
+def test_who_writes_the_old_file_once_more_is_named_and_no_pod_on_timelock_is_stopped(monkeypatch, seconds):
+    cluster = drifted(monkeypatch)
+    cluster.start_seconds, cluster.answers = 5, [(1 + seconds, lambda: cluster.write_file(OLD))]
+    run = Run(2, start_timeout=30)
+    looked_at = {name: file["sha256"] for name, file in run.info()["files"].items()}
+    run.stage()
+    refusal = run.start(looked_at=looked_at)
+    assert refusal["code"] == "config-rewritten" and "deployer" in refusal["found"]
+    assert Run(3).info()["workload"]["replaced"]["earlier"] == ["pod/orders-3", "pod/orders-4"]
