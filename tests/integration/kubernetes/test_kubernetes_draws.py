@@ -1,18 +1,24 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A drawn workload is rehearsed, migrated and rolled back, or it is refused before any of its pods has stopped."""
+"""A drawn workload is rehearsed, migrated and rolled back. A refusal stops no pod, and its advice helps."""
 
 from __future__ import annotations
 
 import collections
+import json
 import os
+import shlex
+from collections.abc import Callable
+from dataclasses import replace
+from typing import NamedTuple
 
 import pytest
 
-from lab.kubernetes.shape import Shape, WritesBack
+from lab.kubernetes.cluster import PATIENCE_SECONDS
+from lab.kubernetes.shape import MOUNTED, SCHEDULED, SUSPENDED, VARIABLE, Shape, WritesBack
 from lab.kubernetes.workload import Workload
-from support.fleets.drawn_shapes import shape_of
+from support.fleets.drawn_shapes import chart_of, shape_of
 from support.fleets.fleet import Run
 from support.fleets.workloads import Workloads, cluster, lab, workloads
 
@@ -21,41 +27,123 @@ __all__ = ["cluster", "lab"]
 FIRST = int(os.environ.get("FIRST_SEED", "15"))
 """CI then has a single replica that surges, and ordered pods. A writer restarts both."""
 
+PLAYBOOKS = [f"{name}.yml" for name in os.environ.get("PROCEDURES", "rehearse migrate reverse").split()]
+
 IN_CI, LONG, AT_ONCE = 2, 40, 8
 WAVES = [
     range(FIRST, FIRST + IN_CI),
     *(range(first, first + AT_ONCE) for first in range(FIRST + IN_CI, FIRST + IN_CI + LONG, AT_ONCE)),
 ]
 """The workloads of a wave share each run of a playbook, which costs a fraction of a run for each."""
+if named := os.environ.get("SEEDS"):
+    WAVES[1:] = [[int(seed) for seed in wave.split(",")] for wave in named.split()]
 
 
 @pytest.fixture(scope="module")
 def outcomes(pytestconfig):
-    """How many draws have ended in each way. That is printed at the end."""
+    """How many draws have met each obstacle, and have come to the end. That is printed at the end."""
     counts = collections.Counter()
     yield counts
     with pytestconfig.pluginmanager.getplugin("capturemanager").global_and_fixture_disabled():
-        print("", *(f"{count} of {counts.total()} drawn workloads: {how}" for how, count in counts.items()), sep="\n")
+        print("", *(f"{count} drawn workloads: {how}" for how, count in sorted(counts.items())), sep="\n")
 
 
-def refusal_of(shape: Shape) -> str | None:
-    """The code with which it is to be refused. All others must go through."""
+class Obstacle(NamedTuple):
+    """The `code` with which a shape is refused, words of the `advice`, and what the operator does on reading them."""
+
+    name: str
+    code: str
+    advice: str
+    way_on: Callable[[Workloads, Workload, str], None]
+
+
+def _pause_the_writer(services: Workloads, workload: Workload, _said: str) -> None:
+    services.writers.pop(workload).close()
+    if tool := workload.shape.writer.tool:
+        services.own[workload]["atlasdb_kubernetes_paused"] = [tool]
+
+
+def _raise_the_quota(_services: Workloads, workload: Workload, _said: str) -> None:
+    workload.reshape(quota=replace(workload.shape.quota, spare_secrets=len(workload.units)))
+    workload.start()
+
+
+def _type_the_suspension(_services: Workloads, workload: Workload, said: str) -> None:
+    (line,) = {line.partition("Type: ")[2] for line in said.splitlines() if "Suspend that" in line}
+    workload.cluster.run(*shlex.split(line))
+    workload.reshape(job=SUSPENDED)
+
+
+def _override_the_password(services: Workloads, workload: Workload, _said: str) -> None:
+    services.own[workload]["atlasdb_kvs_overrides"] = {"password": workload.settings.password}
+
+
+def _mount_the_file(_services: Workloads, workload: Workload, _said: str) -> None:
+    workload.reshape(origin=MOUNTED)
+    workload.cluster.run("kubectl", "replace", "--filename=-", given=json.dumps(workload.manifests()[-1]))
+
+
+def obstacles_of(shape: Shape) -> list[Obstacle]:
+    """A shape without any must go through at once."""
     writes_back = isinstance(shape.writer, WritesBack)
-    if writes_back and shape.writer.tool:
-        return "workload-managed"
-    if shape.quota and not shape.quota.spare_secrets:
-        return "workload-denied"
-    return "hold-impossible" if writes_back else None
+    possible = {
+        Obstacle("a known tool", "workload-managed", "atlasdb_kubernetes_paused", _pause_the_writer):
+            writes_back and shape.writer.tool,
+        Obstacle("an unknown writer", "hold-impossible", "Pause whatever writes", _pause_the_writer):
+            writes_back and not shape.writer.tool,
+        Obstacle("a full quota", "workload-denied", "raise the quota", _raise_the_quota):
+            shape.quota and not shape.quota.spare_secrets,
+        Obstacle("a CronJob that may run", "config-shared", "Suspend that", _type_the_suspension):
+            shape.job == SCHEDULED,
+        Obstacle("a word for the password", "config-invalid", "atlasdb_kvs_overrides", _override_the_password):
+            shape.password_placeholder,
+        Obstacle("a file from variables", "config-not-writable", "Mount the file from", _mount_the_file):
+            shape.origin == VARIABLE,
+    }  # fmt: skip
+    return [obstacle for obstacle, applies in possible.items() if applies]
 
 
-def codes_of(run: Run, workload: Workload) -> set[str]:
-    by_the_plan = {reason.split(": ")[1] for reason in run.reasons if reason.startswith(f"{workload.name}: ")}
-    return by_the_plan or {one["code"] for one in run.events if one.get("host") == workload.name and one.get("code")}
+def refusals_of(run: Run, workload: Workload) -> tuple[set[str], str]:
+    """The codes with which the plan or a step has refused it, and all that was said with them."""
+    if reasons := [reason for reason in run.reasons if reason.startswith(f"{workload.name}: ")]:
+        return {reason.split(": ")[1] for reason in reasons}, "\n".join(reasons)
+    events = [one for one in run.events if one.get("host") in workload.units and one.get("code")]
+    return {one["code"] for one in events}, " ".join([*run.verdict, *(line for one in events for line in one["said"])])
 
 
 def play(services: Workloads, playbook: str, wave: list[Workload]) -> Run:
-    limit = ",".join(workload.name for workload in wave)
-    return services.play(playbook, "--limit", limit, ANSIBLE_FORKS=str(AT_ONCE))
+    services.set(timelock_waves=[len(wave)], timelock_max_failed_services=len(wave))
+    limit = ",".join(host for workload in wave for host in workload.units)
+    return services.play(playbook, "--limit", limit, ANSIBLE_FORKS=str(2 * len(wave)))
+
+
+def play_until_through(services: Workloads, playbook: str, obstacles: dict[Workload, list[Obstacle]]) -> None:
+    """Run it, do what each refusal advises, and run it again for those that it has not taken through."""
+    wave, retried = services.workloads, set()
+    while wave:
+        processes = {workload: workload.processes() for workload in wave}
+        run = play(services, playbook, wave)
+        refused = {workload: found for workload in wave if not run.ok and (found := refusals_of(run, workload))[0]}
+        # A writer's restart may come after the start. The run's last reading then advises to wait for that rollout.
+        rolling = [one for one in retried if f"a rollout of {one.unit} is under way" in " ".join(run.verdict)]
+        assert run.ok or refused or (rolling and all(one in services.writers for one in rolling)), run.tail
+        retried |= refused.keys()
+        for workload, (codes, said) in refused.items():
+            met = [obstacle for obstacle in obstacles[workload] if obstacle.code in codes]
+            # The store refuses the word that stands for the password.
+            besides = {"kvs-denied"} if workload.shape.password_placeholder else set()
+            assert met and codes - besides == {obstacle.code for obstacle in met}, f"{workload.name}{run.tail}"
+            assert workload.processes() == processes[workload], f"a pod of {workload.name} has stopped"
+            for obstacle in met:
+                assert obstacle.advice in said, run.tail
+                obstacles[workload].remove(obstacle)
+                obstacle.way_on(services, workload, said)
+        for workload in refused:
+            if not workload.shape.strategy:
+                workload.kubectl("rollout", "status", workload.unit, f"--timeout={PATIENCE_SECONDS}s")
+        # What the plan refuses ends the whole run.
+        wave = wave if run.reasons else list(refused)
+    assert not any(obstacles.values()), "these were not refused"
 
 
 @pytest.mark.parametrize(
@@ -65,46 +153,24 @@ def play(services: Workloads, playbook: str, wave: list[Workload]) -> Run:
         for number, one in enumerate(WAVES)
     ],
 )
-def test_each_drawn_workload_moves_there_and_back_or_is_refused_before_a_pod_stops(
+def test_each_drawn_workload_moves_there_and_back_and_one_that_is_refused_has_a_way_on(
     cluster, lab, tmp_path, outcomes, seeds
 ):
     with workloads(cluster, lab, tmp_path, *map(shape_of, seeds)) as services:
         for seed, workload in zip(seeds, services.workloads, strict=True):
-            print(f"{workload.name} is seed {seed}: {workload.shape}")
-        services.set(timelock_waves=[AT_ONCE], timelock_max_failed_services=AT_ONCE)
-        refused = {one: code for one in services.workloads if (code := refusal_of(one.shape))}
-        processes = {workload: workload.processes() for workload in refused}
-        moving = [one for one in services.workloads if one not in refused]
+            print(f"{workload.name} is seed {seed} {chart_of(seed)}: {workload.shape}")
+        obstacles = {workload: obstacles_of(workload.shape) for workload in services.workloads}
+        met = [obstacle for found in obstacles.values() for obstacle in found]
+        refused = sum(map(bool, obstacles.values()))
 
-        wave = services.workloads
-        # What the plan refuses ends the whole run.
-        while wave:
-            run = play(services, "rehearse.yml", wave)
-            found = {one: codes for one in wave if (codes := codes_of(run, one) if not run.ok else None)}
-            assert run.ok or found, run.tail
-            for workload, codes in found.items():
-                assert codes == {refused.get(workload)}, f"{workload.name}{run.tail}"
-                if "workload-denied" in codes:
-                    assert f"exceeded quota: {workload.name}" in " ".join(run.verdict), run.tail
-            assert run.reasons or all(one in found for one in wave if one in refused), run.tail
-            wave = [one for one in wave if one not in found] if run.reasons else []
+        for playbook in PLAYBOOKS:
+            play_until_through(services, playbook, obstacles)
 
-        services.assert_as_before()
-        for workload, code in refused.items():
-            assert workload.processes() == processes[workload], f"a pod of {workload.name} has stopped"
-            outcomes[f"refused before any pod had stopped ({code})"] += 1
-        if not moving:
-            return
+            if playbook == "migrate.yml":
+                services.assert_on_timelock()
+            else:
+                services.assert_as_before()
 
-        run = play(services, "migrate.yml", moving)
-
-        assert run.ok, run.tail
-        for workload in moving:
-            services.assert_serves(workload, "timelock")
-        services.assert_clean()
-
-        run = play(services, "reverse.yml", moving)
-
-        assert run.ok, run.tail
-        services.assert_as_before()
-        outcomes["rehearsed, migrated and rolled back"] += len(moving)
+        outcomes.update(f"refused for {obstacle.name} ({obstacle.code})" for obstacle in met)
+        outcomes[f"through {', '.join(PLAYBOOKS)} at once"] += len(seeds) - refused
+        outcomes[f"through {', '.join(PLAYBOOKS)} after a refusal"] += refused

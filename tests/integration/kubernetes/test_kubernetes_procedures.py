@@ -12,7 +12,6 @@ import pytest
 import yaml
 
 from lab import processes
-from lab.kubernetes import programs
 from lab.kubernetes.cluster import OPERATOR, until
 from lab.kubernetes.pod import INSTALL
 from lab.kubernetes.shape import DEPLOYMENT, SECRET, STATEFUL_SET, Shape
@@ -157,17 +156,6 @@ def _immutable(_workload, configuration, _deployment):
     configuration["immutable"] = True
 
 
-def _from_an_init_container(_workload, _configuration, deployment):
-    pod = deployment["spec"]["template"]["spec"]
-    (container,) = pod["containers"]
-    mounts = [*container["volumeMounts"], {"name": "source", "mountPath": "/source"}]
-    pod["initContainers"] = [{
-        "name": "render", "image": programs.IMAGE, "volumeMounts": mounts,
-        "command": ["/bin/cp", f"/source/{INSTALL}", mounts[0]["mountPath"]],
-    }]  # fmt: skip
-    pod["volumes"] = [{"name": "config", "emptyDir": {}}, pod["volumes"][0] | {"name": "source"}, *pod["volumes"][1:]]
-
-
 def _shared_with_a_cron_job(workload, _configuration, _deployment):
     job = {"spec": {"template": {"spec": workload.pod() | {"restartPolicy": "Never"}}}}
     spec = {"schedule": "0 0 29 2 *", "jobTemplate": job}
@@ -184,7 +172,6 @@ MISTAKES = {
     "Config Sync": ("workload-managed", _of_config_sync, {}),
     "rollout": ("workload-rollout", None, {}),
     "immutable": ("config-not-writable", _immutable, {}),
-    "init container": ("config-not-writable", _from_an_init_container, {}),
     "image": ("config-not-writable", None, {"atlasdb_config_path": "/opt/service/install.yml"}),
     "CronJob": ("config-shared", _shared_with_a_cron_job, {}),
     "rights": ("workload-denied", None, {"atlasdb_kubernetes_context": OPERATOR}),

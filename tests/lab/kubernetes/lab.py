@@ -27,7 +27,8 @@ def beside(cluster: Cluster, folder: Path) -> Lab:
 def add_to(everything: dict[str, Any], workloads: Iterable[Workload]) -> None:
     """To the group `all` of a lab's inventory: one host for each workload."""
     hosts = everything["children"]["atlasdb_services"].setdefault("hosts", {})
-    hosts |= {workload.name: workload.variables() for workload in workloads}
+    for workload in workloads:
+        hosts |= {host: workload.variables() | {"atlasdb_service_unit": unit} for host, unit in workload.units.items()}
 
 
 def write_inventory(path: Path, lab: Lab, workloads: Iterable[Workload]) -> None:

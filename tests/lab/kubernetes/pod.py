@@ -11,7 +11,7 @@ from pathlib import Path
 
 from lab.hosts.image import TESTS
 from lab.kubernetes import programs
-from lab.kubernetes.shape import NATIVE, PLAIN, SECRET, Manifest, Shape
+from lab.kubernetes.shape import MOUNTED, NATIVE, PLAIN, SECRET, TEMPLATE, VARIABLE, Manifest, Shape
 from lab.layout import Layout
 
 CONTAINER = "service"
@@ -19,7 +19,14 @@ PORT = 8080
 CONF = "/etc/service"
 INSTALL, RUNTIME = "install.yml", "runtime.yml"
 TRUST_STORE = Path("/etc/security/ca.pem")
+PASSWORD_PLACEHOLDER = "password-placeholder"
 
+_RENDER = """\
+for file in {files}; do
+  sed -e "s/[$$]{{POD_NAME}}/$$POD_NAME/" -e "s/{placeholder}/$$DB_PASSWORD/" "/templates/$$file" >"/made/$$file"
+done
+"""
+_WRITE_AT_START = f'printf %s "$$INSTALL_TEXT" >{CONF}/{INSTALL} && exec "$$@"'
 _NOT_ROOT = {"runAsNonRoot": True, "runAsUser": 1001, "runAsGroup": 1001, "seccompProfile": {"type": "RuntimeDefault"}}
 _NO_PRIVILEGES = {"allowPrivilegeEscalation": False, "readOnlyRootFilesystem": True, "capabilities": {"drop": ["ALL"]}}
 _FAIL_AT_FIRST = 'echo >>/tries/count; [ "$(wc -l </tries/count)" -gt {failures} ] && [ ! -e {folder}/"$HOSTNAME" ]'
@@ -48,7 +55,10 @@ class PodTemplate:
         )  # fmt: skip
         if shape.pre_stop_seconds:
             service["lifecycle"] = {"preStop": {"sleep": {"seconds": shape.pre_stop_seconds}}}
-        volumes = [self._configuration(), *self._volumes()]
+        if shape.liveness:
+            listens = {"tcpSocket": {"port": PORT}, "periodSeconds": 2, "timeoutSeconds": 30}
+            service |= {"startupProbe": {**listens, "failureThreshold": 300}, "livenessProbe": listens}
+        volumes = [*self._configuration_volumes(), *self._volumes()]
         spec: Manifest = {"containers": [service], "volumes": volumes, "dnsPolicy": "Default"}
         if shape.sidecar == PLAIN:
             spec["containers"].insert(0, self._container("metrics"))
@@ -59,6 +69,8 @@ class PodTemplate:
             command = ["/bin/sh", "-c", _FAIL_AT_FIRST.format(failures=shape.init_failures, folder=TRUST_STORE.parent)]
             spec.setdefault("initContainers", []).append(self._container("wait", command=command, volumeMounts=mounts))
             spec["volumes"].append({"name": "tries", "emptyDir": {}})
+        if shape.origin == TEMPLATE:
+            spec.setdefault("initContainers", []).append(self._renderer())
         if shape.hosts:
             spec["hostAliases"] = [{"ip": address, "hostnames": [name]} for name, address in shape.hosts]
         if shape.grace_seconds is not None:
@@ -66,6 +78,15 @@ class PodTemplate:
         if shape.restricted:
             spec["securityContext"] = dict(_NOT_ROOT)
         return spec
+
+    def job_spec(self) -> Manifest:
+        """That of a pod which reads the configuration, and ends."""
+        mounts = [{"name": "source", "mountPath": CONF}, *self._mounts()]
+        command = ["/bin/grep", "-q", "atlasdb", f"{CONF}/{INSTALL}"]
+        container = self._container("job", command=command, volumeMounts=mounts)
+        spec: Manifest = {"containers": [container], "volumes": [self._configuration("source"), *self._volumes()]}
+        spec |= {"securityContext": dict(_NOT_ROOT)} if self.shape.restricted else {}
+        return {**spec, "restartPolicy": "Never", "dnsPolicy": "Default"}
 
     def folders(self) -> dict[str, Manifest]:
         """The `hostPath` of each folder of this machine that it has, by the name of its volume.
@@ -109,15 +130,34 @@ class PodTemplate:
             for number, place in enumerate(self._places())
         ]
 
-    def _configuration(self) -> Manifest:
+    @property
+    def _keys(self) -> tuple[str, ...]:
+        return (INSTALL, RUNTIME) if self.shape.runtime_file else (INSTALL,)
+
+    def _configuration(self, name: str) -> Manifest:
         if self.shape.source == SECRET:
-            return {"name": "config", "secret": {"secretName": self.source}}
-        return {"name": "config", "configMap": {"name": self.source}}
+            return {"name": name, "secret": {"secretName": self.source}}
+        return {"name": name, "configMap": {"name": self.source}}
+
+    def _configuration_volumes(self) -> list[Manifest]:
+        if self.shape.origin == MOUNTED:
+            return [self._configuration("config")]
+        templates = [self._configuration("templates")] if self.shape.origin == TEMPLATE else []
+        return [{"name": "config", "emptyDir": {}}, *templates]
+
+    def _renderer(self) -> Manifest:
+        script = _RENDER.format(files=" ".join(self._keys), placeholder=PASSWORD_PLACEHOLDER)
+        mounts = [{"name": "templates", "mountPath": "/templates"}, {"name": "config", "mountPath": "/made"}]
+        variables = [*self._environment(), *([self._password()] if self.shape.password_placeholder else [])]
+        command = ["/bin/sh", "-ec", script]
+        return self._container("render", command=command, env=variables, volumeMounts=[*mounts, *self._mounts()])
+
+    def _password(self) -> Manifest:
+        return {"name": "DB_PASSWORD", "valueFrom": {"secretKeyRef": {"name": f"{self.name}-db", "key": "password"}}}
 
     def _configuration_mounts(self) -> list[Manifest]:
         if self.shape.sub_path:
-            keys = (INSTALL, RUNTIME) if self.shape.runtime_file else (INSTALL,)
-            return [{"name": "config", "mountPath": f"{CONF}/{key}", "subPath": key} for key in keys]
+            return [{"name": "config", "mountPath": f"{CONF}/{key}", "subPath": key} for key in self._keys]
         return [{"name": "config", "mountPath": CONF}]
 
     def _command(self) -> list[str]:
@@ -128,7 +168,8 @@ class PodTemplate:
             "start-seconds": self.shape.start_seconds,
         }  # fmt: skip
         words = [word for name, value in options.items() for word in (f"--{name}", str(value))]
-        return [programs.INIT, "--", sys.executable, "-m", "lab.node", "--substitute", *words]
+        first = ["/bin/sh", "-c", _WRITE_AT_START, "sh"] if self.shape.origin == VARIABLE else []
+        return [programs.INIT, "--", *first, sys.executable, "-m", "lab.node", "--substitute", *words]
 
     def _environment(self) -> list[Manifest]:
         fields = {"POD_NAME": "metadata.name", "POD_IP": "status.podIP"}
@@ -136,6 +177,8 @@ class PodTemplate:
         variables = [{"name": name, "valueFrom": {"fieldRef": {"fieldPath": path}}} for name, path in fields.items()]
         variables += [{"name": name, "value": value} for name, value in values.items()]
         if self.shape.password_variable:
-            key = {"secretKeyRef": {"name": f"{self.name}-db", "key": "password"}}
-            variables.append({"name": "DB_PASSWORD", "valueFrom": key})
+            variables.append(self._password())
+        if self.shape.origin == VARIABLE:
+            reference = "secretKeyRef" if self.shape.source == SECRET else "configMapKeyRef"
+            variables.append({"name": "INSTALL_TEXT", "valueFrom": {reference: {"name": self.source, "key": INSTALL}}})
         return variables

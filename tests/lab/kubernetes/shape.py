@@ -18,6 +18,8 @@ CONFIG_MAP, SECRET = "ConfigMap", "Secret"
 RECREATE, ON_DELETE = "Recreate", "OnDelete"
 PARALLEL = "Parallel"
 PLAIN, NATIVE = "plain", "native"
+MOUNTED, TEMPLATE, VARIABLE = "mounted", "template", "variable"
+FINISHED, SUSPENDED, SCHEDULED = "finished", "suspended", "scheduled"
 
 LABELS = {
     "argocd": "argocd.argoproj.io/instance",
@@ -70,6 +72,22 @@ class Shape:
     source: str = CONFIG_MAP
     """The kind of object with the configuration."""
     sub_path: bool = False
+    origin: str = MOUNTED
+    """How the container gets its file. An init container makes it of a TEMPLATE, in an emptyDir, and fills in the pod's
+    name. Or the container's own start writes it, from a VARIABLE that has the text.
+    """
+    password_placeholder: bool = False
+    """The template has a word in the place of the password, which the init container replaces."""
+    worker: str = ""
+    """The kind of a second workload of the service, with one replica. It mounts the same object."""
+    worker_has_own_file: bool = False
+    """It mounts a copy of that object."""
+    job: str = ""
+    """A Job that is FINISHED mounts the configuration too, or a CronJob that is SUSPENDED or SCHEDULED."""
+    liveness: bool = False
+    """The container has a startup probe and a liveness probe."""
+    checksum: bool = False
+    """The pod template has a hash of the configuration, so that a deployment of another one starts a rollout."""
     runtime_file: bool = False
     """The runtime block has a key of its own."""
     password_variable: bool = False
@@ -102,8 +120,13 @@ class Shape:
     """Names that its pods know, each with its address: the cluster has no DNS."""
 
     @property
+    def pods(self) -> int:
+        """How many serve, with the worker's."""
+        return self.replicas + bool(self.worker)
+
+    @property
     def has_leader_block(self) -> bool:
-        return self.leader or self.replicas > 1
+        return self.leader or self.pods > 1
 
     @property
     def is_ordered(self) -> bool:

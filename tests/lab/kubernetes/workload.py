@@ -9,13 +9,26 @@ import base64
 import hashlib
 import json
 import shutil
+from dataclasses import replace
 from pathlib import Path
+from typing import Any
 
 from lab import templates
 from lab.journal import Requests, read_file
-from lab.kubernetes.cluster import NAMESPACE_LABEL, Cluster, until
-from lab.kubernetes.pod import CONF, INSTALL, PORT, RUNTIME, TRUST_STORE, PodTemplate
-from lab.kubernetes.shape import DEPLOYMENT, LABELS, SECRET, STATEFUL_SET, Manifest, Restarts, Shape, WritesBack
+from lab.kubernetes.cluster import NAMESPACE_LABEL, PATIENCE_SECONDS, Cluster, until
+from lab.kubernetes.pod import CONF, INSTALL, PASSWORD_PLACEHOLDER, PORT, RUNTIME, TRUST_STORE, PodTemplate
+from lab.kubernetes.shape import (
+    DEPLOYMENT,
+    FINISHED,
+    LABELS,
+    SECRET,
+    STATEFUL_SET,
+    SUSPENDED,
+    Manifest,
+    Restarts,
+    Shape,
+    WritesBack,
+)
 from lab.lab import Lab
 from lab.layout import DEFAULT_VERSION, NO_QUORUM, ServiceSettings
 from lab.processes import Process
@@ -32,6 +45,10 @@ class Workload(Service):
         self.namespace = namespace
         self.shape = shape
         self.unit = f"{shape.kind.lower()}/{name}"
+        worker = {f"{name}-worker": f"{shape.worker.lower()}/{name}-worker"} if shape.worker else {}
+        self.units = {name: self.unit, **worker}
+        """Each workload of the service, by the name of its host in an inventory."""
+
         self.trust_store = lab.layout.services / name / "security" / TRUST_STORE.name
         """The file on this machine that its pods have as TRUST_STORE."""
 
@@ -47,9 +64,16 @@ class Workload(Service):
         self.source = f"{shape.source.lower()}/{source}"
         self._template = PodTemplate(lab.layout, name, shape, source, self.trust_store.parent)
 
+    def reshape(self, **changes: Any) -> None:
+        """Change its manifests, as its repository would. Nothing is applied."""
+        self.shape = replace(self.shape, **changes)
+        self._template = replace(self._template, shape=self.shape)
+
     def _files(self, key_value_service: str) -> dict[str, str]:
         if self.shape.password_variable:
             key_value_service = key_value_service.replace(self.settings.password, "${DB_PASSWORD}")
+        if self.shape.password_placeholder:
+            key_value_service = key_value_service.replace(self.settings.password, PASSWORD_PLACEHOLDER)
         install = templates.INSTALL.format(
             node=self.name, port=PORT, service=self.name, root="atlasdb", key_value_service=key_value_service,
             leader=self._leader_block() if self.settings.leader else "",
@@ -58,7 +82,7 @@ class Workload(Service):
         return {INSTALL: install, RUNTIME: runtime} if self.shape.runtime_file else {INSTALL: f"{install}\n{runtime}"}
 
     def _leader_block(self) -> str:
-        if self.shape.kind == DEPLOYMENT:
+        if self.shape.kind == DEPLOYMENT or self.shape.worker:
             own = f"http://${{POD_IP}}:{PORT}"
             return templates.leader_block([own], own, TRUST_STORE)
         urls = [f"http://{self.name}-{number}.{self.name}:{PORT}" for number in range(self.shape.replicas)]
@@ -81,14 +105,11 @@ class Workload(Service):
         if shape.source == SECRET:
             data = {key: base64.b64encode(text.encode()).decode() for key, text in data.items()}
         objects = [self.object("v1", shape.source, self._template.source, data=dict(data))]
-        if shape.password_variable:
+        if shape.password_variable or shape.password_placeholder:
             password = {"password": self.settings.password}
             objects.append(self.object("v1", SECRET, f"{self.name}-db", stringData=password))
-        labels = {"app": self.name}
-        template = {"metadata": {"labels": labels}, "spec": self.pod()}
-        spec = {"replicas": shape.replicas, "selector": {"matchLabels": dict(labels)}, "template": template}
-        if shape.kind == STATEFUL_SET:
-            spec["serviceName"] = self.name
+        objects += [*self._worker(dict(data)), *self._job()]
+        spec = self._spec(shape.kind, shape.replicas, self.pod(), {"part": "web"} if shape.worker else {})
         if shape.pod_policy:
             spec["podManagementPolicy"] = shape.pod_policy
         if shape.strategy:
@@ -101,12 +122,35 @@ class Workload(Service):
                 written["metadata"]["labels"] = {LABELS[writer.tool]: "true"}
         return [*objects, workload]
 
+    def _spec(self, kind: str, replicas: int, pod: Manifest, more_labels: dict[str, str]) -> Manifest:
+        labels = {"app": self.name, **more_labels}
+        checksum = {"annotations": {"checksum/config": digest(json.dumps(self.files))}} if self.shape.checksum else {}
+        template = {"metadata": {"labels": labels, **checksum}, "spec": pod}
+        spec = {"replicas": replicas, "selector": {"matchLabels": dict(labels)}, "template": template}
+        return spec | ({"serviceName": self.name} if kind == STATEFUL_SET else {})
+
+    def _worker(self, data: dict[str, str]) -> list[Manifest]:
+        shape, name = self.shape, f"{self.name}-worker"
+        if not shape.worker:
+            return []
+        own = [self.object("v1", shape.source, name, data=data)] if shape.worker_has_own_file else []
+        pod = replace(self._template, source=name).spec() if own else self.pod()
+        spec = self._spec(shape.worker, 1, pod, {"part": "worker"})
+        return [*own, self.object("apps/v1", shape.worker, name, spec=spec)]
+
+    def _job(self) -> list[Manifest]:
+        job, name = {"template": {"spec": self._template.job_spec()}}, f"{self.name}-job"
+        if self.shape.job == FINISHED:
+            return [self.object("batch/v1", "Job", name, spec=job)]
+        cron = {"schedule": "0 0 29 2 *", "suspend": self.shape.job == SUSPENDED, "jobTemplate": {"spec": job}}
+        return [self.object("batch/v1", "CronJob", name, spec=cron)] if self.shape.job else []
+
     def _surroundings(self) -> list[Manifest]:
         """What the cluster's administrator has made for it."""
         shape, objects = self.shape, []
         if shape.quota:
-            secrets = (shape.source == SECRET) + shape.password_variable + shape.quota.spare_secrets
-            hard = {"pods": shape.replicas + shape.quota.spare_pods, "secrets": secrets, "requests.memory": "1Gi"}
+            secrets = sum(one["kind"] == SECRET for one in self.manifests()) + shape.quota.spare_secrets
+            hard = {"pods": shape.pods + shape.quota.spare_pods, "secrets": secrets, "requests.memory": "1Gi"}
             objects.append(self.object("v1", "ResourceQuota", self.name, spec={"hard": hard}))
         if shape.restricted:
             enforced = {"name": self.namespace, "labels": {"pod-security.kubernetes.io/enforce": "restricted"}}
@@ -154,7 +198,9 @@ class Workload(Service):
 
     def wait_healthy(self) -> None:
         """Until it has the pods of its shape, all ready, and no other. Raises RuntimeError."""
-        until(lambda: [*map(is_ready, self.pods())] == [True] * self.shape.replicas, self.described)
+        until(lambda: [*map(is_ready, self.pods())] == [True] * self.shape.pods, self.described)
+        if self.shape.job == FINISHED:
+            self.kubectl("wait", f"job/{self.name}-job", "--for=condition=Complete", f"--timeout={PATIENCE_SECONDS}s")
         (self._layout.shared(self.name) / NO_QUORUM).unlink(missing_ok=True)
 
     def described(self) -> str:

@@ -38,7 +38,7 @@ PATIENT = {
 KUBECTL = """\
 #!/bin/sh
 echo "$*" >>{calls}
-{kubectl} "$@"
+GOGC=800 {kubectl} "$@"
 status=$?
 if [ -n "$LAB_HOLD_WRITES" ]; then
     case " $* " in *" patch "*|*" create "*|*" delete "*)
@@ -104,7 +104,8 @@ class Workloads(Fleet):
             services = everything["children"]["atlasdb_services"]
             for workload, own in self.own.items():
                 del services["children"][workload.name]
-                services["hosts"][workload.name].update(own)
+                for host in workload.units:
+                    services["hosts"][host].update(own)
             change(everything)
 
         super().write(with_workloads)
@@ -163,10 +164,10 @@ class Workloads(Fleet):
         names = [pod["metadata"]["name"] for pod in pods]
         assert await_timestamps(workload, names) == {mode}
         assert self.store(workload)[0] == (INVALIDATED if mode == "timelock" else ACTIVE)
-        found = workload.get(workload.unit)
-        assert found["spec"]["replicas"] == workload.shape.replicas
+        found = [workload.get(unit) for unit in workload.units.values()]
+        assert [one["spec"]["replicas"] for one in found] == [workload.shape.replicas, 1][: len(found)]
         revisions = workload.get("replicasets,controllerrevisions", f"--selector=app={workload.name}")["items"]
-        for one in (found, workload.get(workload.source), *pods, *revisions):
+        for one in (*found, workload.get(workload.source), *pods, *revisions):
             assert OURS not in yaml.safe_dump({**one, "data": None} if one["kind"] == "ConfigMap" else one)
         assert_one_issuer_at_a_time(workload)
 
@@ -191,7 +192,7 @@ def assert_one_issuer_at_a_time(workload: Workload) -> None:
 
     The leader block of a single replica names only itself.
     """
-    if workload.shape.replicas == 1:
+    if workload.shape.pods == 1:
         embedded = [one for one in workload.requests().values() if one and one.origin.mode != "timelock"]
         for earlier, later in itertools.pairwise(sorted(embedded, key=lambda one: min(one.end))):
             assert max(earlier.end) < min(later.end), f"{earlier.origin} and {later.origin} have served at once"

@@ -1,0 +1,173 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Files from templates, files that several workloads share, and a deployment that brings a wrong file back."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+
+import pytest
+
+from lab.kubernetes.cluster import until
+from lab.kubernetes.pod import INSTALL
+from lab.kubernetes.shape import DEPLOYMENT, SECRET, STATEFUL_SET, SUSPENDED, TEMPLATE, Shape
+from support.fleets.fleet import ACTIVE, wait_for
+from support.fleets.workloads import await_timestamps, cluster, lab, workloads
+
+__all__ = ["cluster", "lab"]
+
+pytestmark = pytest.mark.long("kubernetes")
+
+RENDERED = Shape(replicas=1, origin=TEMPLATE, sub_path=True)
+SHARED = Shape(replicas=1, worker=DEPLOYMENT, job=SUSPENDED)
+BOTH = Shape(replicas=1, source=SECRET, origin=TEMPLATE, runtime_file=True, worker=STATEFUL_SET)
+
+
+def _names(workload) -> list[str]:
+    return [pod["metadata"]["name"] for pod in workload.pods()]
+
+
+def _has_crashed(pod) -> bool:
+    return any(container["restartCount"] for container in pod["status"].get("containerStatuses", []))
+
+
+def _deploy(workload, data: dict[str, str]) -> str:
+    """Put this `data` into its source and begin a rollout, as a chart with a checksum does. Return the new pod."""
+    serving = _names(workload)
+    workload.kubectl("patch", workload.source, "--patch-file=/dev/stdin", given=json.dumps({"data": data}))
+    workload.kubectl("rollout", "restart", workload.unit)
+
+    def started() -> list[str]:
+        new = [pod for pod in workload.pods() if pod["metadata"]["name"] not in serving]
+        return [pod["metadata"]["name"] for pod in new if pod["status"]["phase"] == "Running"]
+
+    return until(started, workload.described)[0]
+
+
+def test_rendered_and_shared_files_are_rehearsed_and_migrated(cluster, lab, tmp_path):
+    with workloads(cluster, lab, tmp_path, RENDERED, SHARED, BOTH) as services:
+        source = services.workloads[0].source
+        services.set(timelock_waves=[3])
+
+        services.succeed("rehearse.yml")
+
+        services.assert_as_before()
+
+        run = services.migrate()
+
+        services.assert_migrated()
+        assert f"the init container render is taken to make its file of {INSTALL} of {source}" in run.output
+        assert len(list(services.reports.glob("*.patch"))) == 3
+
+
+def test_the_status_tells_a_wrong_file_from_the_pods_and_its_command_costs_no_outage(cluster, lab, tmp_path):
+    with workloads(cluster, lab, tmp_path, RENDERED, SHARED) as services:
+        _rendered, shared = services.workloads
+        services.set(timelock_waves=[2], timelock_steady_seconds=0)
+        embedded = {workload: workload.get(workload.source)["data"] for workload in services.workloads}
+        services.migrate()
+        migrated = {workload: workload.get(workload.source)["data"] for workload in services.workloads}
+        serving = {workload: _names(workload) for workload in services.workloads}
+        processes = shared.processes()
+        wrong = {workload: _deploy(workload, data) for workload, data in embedded.items()}
+
+        status = services.play("status.yml")
+
+        said = status.said()
+        assert not status.ok and "node-on-old-service" not in status.output, status.tail
+        for workload, pod in wrong.items():
+            lines = " ".join(line for line in said if line.startswith(f"{workload.name}: config-drifted: "))
+            assert "the old file is back" in lines and f"and no timestamps: pod/{pod}." in lines, status.tail
+            assert all(f"On TimeLock, since before that file came: pod/{one}." in lines for one in serving[workload])
+        commands = {line.partition("Type: ")[2] for line in said if ": Stop no pod." in line}
+
+        typed = [services.type(command) for command in commands]
+
+        assert [run.ok for run in typed] == [True, True], [run.tail for run in typed]
+        services.assert_migrated()
+        for workload in services.workloads:
+            assert workload.get(workload.source)["data"] == migrated[workload]
+            _assert_never_down(workload, serving[workload])
+        assert set(processes) & set(shared.processes()), "the worker, which had no rollout, was stopped"
+
+        services.succeed("reverse.yml", "--limit", ",".join(shared.units))
+
+        pod = _deploy(shared, migrated[shared])
+        right = [name for name in _names(shared) if "worker" in name]
+
+        status = services.play("status.yml", "--limit", ",".join(shared.units))
+
+        (line,) = {line for line in status.said() if line.startswith(f"{shared.name}: config-mixed-active: ")}
+        assert f"With the file for TimeLock, and no timestamps: pod/{pod}." in line, status.tail
+        assert await_timestamps(shared, right) == {"leader"}
+
+        cluster.run("sh", "-c", line.partition("type: ")[2])
+
+        shared.kubectl("rollout", "status", shared.unit)
+        services.assert_serves(shared, "leader")
+        assert shared.configuration() == shared.files
+        services.assert_clean()
+
+
+def _assert_never_down(workload, earlier: list[str]) -> None:
+    """A pod that came after the `earlier` ones has served before the last of those stopped."""
+    on_timelock = [one for one in workload.requests().values() if one and one.origin.mode == "timelock"]
+    last = max(max(one.end) for one in on_timelock if one.origin.node in earlier)
+    assert min(min(one.end) for one in on_timelock if one.origin.node not in earlier) < last
+
+
+def _kill_at_file(services, workload, is_reached, playbook: str) -> None:
+    """Kill the run right after the write that gives the shared key a text for which `is_reached` is true."""
+    run = services.begin(playbook, LAB_HOLD_WRITES="1")
+    try:
+
+        def has_written() -> bool:
+            for written in list(run.folder.glob("*.written")):
+                if f"patch {workload.source}" in written.read_text() and is_reached(workload.configuration()[INSTALL]):
+                    return True
+                written.unlink()
+            return False
+
+        wait_for(has_written, "the write of the file", 600)
+    finally:
+        run.kill_with_all()
+
+
+def test_a_cron_job_that_is_resumed_in_the_outage_fails_the_proof_and_both_workloads_come_back(cluster, lab, tmp_path):
+    with workloads(cluster, lab, tmp_path, replace(SHARED, origin=TEMPLATE)) as services:
+        (workload,) = services.workloads
+
+        with services.paused("end-fast_forward") as run:
+            workload.kubectl("patch", f"cronjob/{workload.name}-job", '--patch={"spec": {"suspend": false}}')
+
+        assert not run.ok and "is no longer suspended" in " ".join(run.verdict), run.tail
+        assert services.store(workload)[0] == ACTIVE
+        services.assert_as_before()
+
+
+def test_a_shared_file_is_put_back_and_finished_after_kills(cluster, lab, tmp_path):
+    with workloads(cluster, lab, tmp_path, replace(SHARED, origin=TEMPLATE)) as services:
+        (workload,) = services.workloads
+        services.set(timelock_steady_seconds=0)
+
+        _kill_at_file(services, workload, lambda text: "timelock-held" in text, "migrate.yml")
+        # A pod that begins now makes its file of the hold, and keeps that.
+        workload.kubectl("delete", "pods", "--selector=part=worker", "--wait=false")
+        until(lambda: any(map(_has_crashed, workload.pods())), workload.described)
+        services.succeed("abort.yml")
+
+        services.assert_as_before()
+
+        _kill_at_file(services, workload, lambda text: "  timelock:" in text, "migrate.yml")
+        assert workload.pods() == []
+        services.succeed("resume.yml")
+
+        services.assert_migrated()
+
+        _kill_at_file(services, workload, lambda text: "  leader:" in text, "reverse.yml")
+        assert workload.pods() == []
+        services.succeed("resume.yml")
+
+        services.assert_as_before()
