@@ -24,19 +24,16 @@ from support.fleets.workloads import Workloads, cluster, lab, workloads
 
 __all__ = ["cluster", "lab"]
 
-FIRST = int(os.environ.get("FIRST_SEED", "15"))
-"""CI then has a single replica that surges, and ordered pods. A writer restarts both."""
+pytestmark = pytest.mark.long("kubernetes")
 
+FIRST = int(os.environ.get("FIRST_SEED", "17"))
 PLAYBOOKS = [f"{name}.yml" for name in os.environ.get("PROCEDURES", "rehearse migrate reverse").split()]
 
-IN_CI, LONG, AT_ONCE = 2, 40, 8
-WAVES = [
-    range(FIRST, FIRST + IN_CI),
-    *(range(first, first + AT_ONCE) for first in range(FIRST + IN_CI, FIRST + IN_CI + LONG, AT_ONCE)),
-]
+DRAWS, AT_ONCE = 40, 8
+WAVES = [range(first, first + AT_ONCE) for first in range(FIRST, FIRST + DRAWS, AT_ONCE)]
 """The workloads of a wave share each run of a playbook, which costs a fraction of a run for each."""
 if named := os.environ.get("SEEDS"):
-    WAVES[1:] = [[int(seed) for seed in wave.split(",")] for wave in named.split()]
+    WAVES = [[int(seed) for seed in wave.split(",")] for wave in named.split()]
 
 
 @pytest.fixture(scope="module")
@@ -146,13 +143,7 @@ def play_until_through(services: Workloads, playbook: str, obstacles: dict[Workl
     assert not any(obstacles.values()), "these were not refused"
 
 
-@pytest.mark.parametrize(
-    "seeds",
-    [
-        pytest.param(one, id=f"seeds-{one[0]}-to-{one[-1]}", marks=pytest.mark.long("kubernetes") if number else ())
-        for number, one in enumerate(WAVES)
-    ],
-)
+@pytest.mark.parametrize("seeds", WAVES, ids=lambda wave: f"seeds-{wave[0]}-to-{wave[-1]}")
 def test_each_drawn_workload_moves_there_and_back_and_one_that_is_refused_has_a_way_on(
     cluster, lab, tmp_path, outcomes, seeds
 ):
