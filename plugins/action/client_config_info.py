@@ -10,9 +10,10 @@ from typing import cast
 
 from ansible.module_utils.common.validation import check_type_list
 
-from ..module_utils.client_config.node_facts import describe
+from ..module_utils.client_config.node_facts import NodeConfig, describe
+from ..module_utils.client_config.reading import TIMELOCK
 from ..module_utils.client_config.transform import SSL_OPTIONS
-from ..module_utils.look import NodeInfo, NodeLook, Rendered, fault_of
+from ..module_utils.look import NodeInfo, NodeLook, Rendered, fault_of, objection_of
 from ..module_utils.operations.client_config_info import ARGUMENT_SPEC, CONFIG, TARGET, TIMELOCK_BLOCK
 from ..module_utils.operations.kvs_login_info import try_login_on_node
 from ..module_utils.planning.node_reach import first_reach_request, reach_result
@@ -21,7 +22,7 @@ from ..module_utils.proofs import stamp_now
 from ..module_utils.refusal import Refusal
 from ..module_utils.route import INTO_KUBERNETES
 from ..module_utils.run.operation import went_wrong
-from ..plugin_utils.actions.node_action import NodeAction, is_workload
+from ..plugin_utils.actions.node_action import NodeAction, call_workload, is_workload
 from ..plugin_utils.actions.preload import preload
 from ..plugin_utils.hooks.rendering import Rendering
 from ..plugin_utils.hooks.task_files import Findings, has_all_variables, runs_hooks, try_task_files
@@ -66,6 +67,25 @@ def _is_first_look(task_vars: dict) -> bool:
     return "timelock_direction" in task_vars and not any(name in task_vars for name in _AFTER_THE_PLAN)
 
 
+def _find_change(params: dict, look: NodeLook, probe: NodeInfo, rendered: str | None) -> dict | None:
+    """Return the files that a run would give a workload that serves; None if it gives none, or is refused anyway."""
+    is_refused = look["problems"] or any(objection["is_grave"] for objection in probe["objections"])
+    if is_refused or not probe["workload"]["ready"]:
+        return None
+    from_timelock = look["config"]["shared"]["mode"] == TIMELOCK
+    new_list = bool(params["new_list"] and from_timelock)
+    if not (look["planned"]["changed"] or new_list):
+        return None
+    node = NodeConfig(probe, {key: params[key] for key in CONFIG}, rendered)
+    try:
+        new = node.transformed(params["reverse"], params["rename_to"], new_list)
+    except Refusal:  # The plan or the staging says why there is no new list.
+        return None
+    install, runtime = new.install_text.encode(), new.runtime_text.encode() if "runtime" in new.changed_files else None
+    change = {"install": install, "runtime": runtime, "embedded": params["reverse"], "from_timelock": from_timelock}
+    return change if new.changed_files else None
+
+
 class ActionModule(Rendering, NodeAction):
     """See the module's documentation."""
 
@@ -99,6 +119,14 @@ class ActionModule(Rendering, NodeAction):
         moves = look["planned"]["changed"] or self._task.args.get("new_list")
         return bool(moves and look["probe"]["process"]["pids"])
 
+    def _ask_cluster(self, params: dict, change: dict) -> list:
+        """Return what dry runs in a workload's cluster find against the ``change``."""
+        target = {key: params[key] for key in TARGET if params[key] is not None}
+        answer = call_workload("dry_run", {**target, "change": change}, self._task.check_mode)
+        if went_wrong(answer):
+            return [objection_of(Refusal(answer["code"], answer["found"], answer["do"]), is_grave=True)]
+        return answer["objections"]
+
     def act(self, params: dict, task_vars: dict) -> NodeLook:
         target = {key: params[key] for key in (*TARGET, "library_paths", "log_path")}
         target["required_files"] = _absolute_files(params["timelock"])
@@ -122,6 +150,8 @@ class ActionModule(Rendering, NodeAction):
             asked = self.on_node("node_info", {**target, "local_server": local_server}, task_vars)
             look["probe"]["leads"] = bool(asked.get("leads"))
         config = {key: params[key] for key in CONFIG}
+        if is_workload(params) and (change := _find_change(params, look, probe, rendered)):
+            look["probe"]["objections"] = [*probe["objections"], *self._ask_cluster(params, change)]
         login = None if leaving else params["new_login"]
         return {
             "changed": False,

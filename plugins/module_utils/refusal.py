@@ -52,6 +52,11 @@ CODES = {
         " atlasdb.timelock.atlasdb atlasdb.timelock.timelock says what each may be.",
     ),
     "controller-requirements": Code("plan", "Install the collection's requirements.txt where its modules run."),
+    "internal-error": Code(
+        "plan",
+        "Report this message as an error of the collection, with its version and the run's journal. Until it is"
+        " fixed, start no node of this service by hand.",
+    ),
     "inventory-vars-internal": Code(
         "plan", "Remove or rename that variable: the roles use the name themselves, and it is no option."
     ),
@@ -428,10 +433,7 @@ CODES = {
     "workload-denied": Code(
         "plan", "Log in to the cluster, and give that login the Role under 'Kubernetes' in docs/privileges.md."
     ),
-    "workload-managed": Code(
-        "plan",
-        "Stop that operator, and remove the owner reference for the time of the run. Or move the service by hand.",
-    ),
+    "workload-managed": Code("plan", "Pause it for the time of the run, and name it in atlasdb_kubernetes_paused."),
     "workload-rollout": Code("plan", "Wait until it has ended, or undo it."),
     "workload-unsupported": Code("plan", "See the limits in docs/kubernetes.md for another way."),
     "config-shared": Code(

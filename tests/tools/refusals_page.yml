@@ -58,6 +58,9 @@ The inventory and the controller:
   controller-requirements: |
     A Python package is missing on the controller, or on `timelock_delegate`. The nodes need none. Kubernetes needs
     `kubectl`, and `awx_workflow.yml` the collection `awx.awx`.
+  internal-error: |
+    The planner has failed on this service, and the message says where in its code. Nothing was done to the service.
+    `status`, `resume` and `abort` go on with the others, and so does any run with `timelock_skip_refused`.
   reason-missing: |
     `timelock_accept_unproven` or `timelock_accept_identity` says yes or no where a reason is wanted.
 
@@ -442,13 +445,14 @@ The nodes and their proofs:
 
 Workloads on Kubernetes:
   workload-denied: |
-    The login lacks a right, which the message names, or is not logged in. During a run, an admission policy may also
-    deny a change, or a quota have no room for the run's Secret.
+    The login lacks a right, which the message names, or is not logged in. Or a quota or an admission rule rejects
+    a write of the run or the next pod, which the plan finds by [dry runs](kubernetes.md#dry-runs-before-the-stop).
   workload-managed: |
     Something would undo the hold: an operator that owns the workload or its configuration, or Argo CD, Flux, KEDA,
-    External Secrets or Config Sync. Pause such a tool, and name it in `atlasdb_kubernetes_paused`.
+    External Secrets or Config Sync. An owner is named as `KIND/NAME`, or by its kind.
   workload-rollout: |
-    Not all pods have the latest template, a pod is being deleted, or the rollout is paused or has a partition.
+    Not all pods have the latest template, a pod is being deleted, or the rollout has a partition, or is paused
+    while all pods serve.
   workload-unsupported: |
     The workload or the procedure is among the [limits on Kubernetes](kubernetes.md#limits).
   config-shared: |

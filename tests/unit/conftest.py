@@ -7,5 +7,20 @@ from __future__ import annotations
 
 import sys
 from pathlib import Path
+from unittest import mock
+
+import pytest
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / ".build/checkout"))
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _errors_of_the_planner_fail_the_test():
+    """The planner makes a refusal of an exception, which a test could take for the refusal that it expects."""
+
+    def raise_it(_service, error):
+        raise error
+
+    planning = "ansible_collections.atlasdb.timelock.plugins.module_utils.planning"
+    with mock.patch(f"{planning}.internal_errors.refuse_for_error", raise_it):
+        yield

@@ -9,8 +9,8 @@ from __future__ import annotations
 import itertools
 import json
 import re
-from collections.abc import Sequence
-from typing import Any, Callable, Dict, List
+from collections.abc import Iterator, Sequence
+from typing import Any, Callable, Dict, List, NamedTuple
 
 from ..node.commands.program import Answer
 from ..refusal import Refusal
@@ -30,7 +30,13 @@ _CHANGED = re.compile(r"\((Conflict|AlreadyExists|NotFound)\)|object has been mo
 _DENIED = re.compile(r"[Ff]orbidden|Unauthorized|must be logged in|[Ii]nvalid|BadRequest|denied the request")
 _NOT_ADMITTED = re.compile(r"(exceeded|failed) quota|denied (the )?request|violates PodSecurity")
 _NO_ROOM = re.compile(r"exceeded quota: [a-z0-9.-]+")
+_RULE = re.compile(r"""ValidatingAdmissionPolicy '[a-z0-9.-]+'|admission webhook "[a-z0-9.-]+\"""")
 _QUOTES_OBJECT = re.compile(r"(map\[|[{]|\[\]byte).*", re.DOTALL)
+_WRITE_OPTIONS = {
+    "create": ("--filename=-", "--validate=false", f"--field-manager={FIELD_MANAGER}"),
+    "patch": ("--type=merge", "--patch-file=/dev/stdin", f"--field-manager={FIELD_MANAGER}", "--output=json"),
+    "delete": ("--wait=false", "--ignore-not-found"),
+}
 _REACH_IT = "See that kubectl reaches the cluster from here, and check atlasdb_kubernetes_context."
 _ADMIT_IT = "Have the cluster's administrator raise the quota, or make an exception in the rule that rejects this."
 
@@ -41,6 +47,23 @@ class Unsettled(Refusal):
 
 class WouldChange(Exception):
     """Raised in check mode, in place of the first write."""
+
+
+class Write(NamedTuple):
+    """A request that would change the cluster."""
+
+    verb: str
+    """``create``, ``patch`` or ``delete``."""
+    names: tuple[str, ...]
+    body: Object | None = None
+    """The object to create, or a JSON merge patch."""
+
+
+class Rejection(NamedTuple):
+    """The answer to a dry run that has failed. ``printed`` may quote a secret, and ``refusal`` does not."""
+
+    refusal: Refusal
+    printed: str
 
 
 def name_of(found: Object) -> str:
@@ -89,6 +112,21 @@ class Kubectl:
         """What the cluster would make of ``new``."""
         return self._objects("create", "--filename=-", "--validate=false", "--dry-run=server", *_AS_JSON, given=new)[0]
 
+    def dry_run(self, write: Write) -> Rejection | None:
+        """Have the API server admit the ``write`` without storing it. Return why it does not, or not as it is."""
+        names = () if write.verb == "create" else write.names
+        arguments = (write.verb, *names, *_WRITE_OPTIONS[write.verb], "--dry-run=server")
+        call = f"kubectl {write.verb} {' '.join(write.names)}"
+        answer = self._call(call, arguments, write.body, _SECONDS)
+        if answer.status:
+            return Rejection(_failure(call, answer.words, write.body), answer.words)
+        if write.verb != "patch":
+            return None
+        if undone := ", ".join(_find_undone(write.body or {}, _read_first_object(call, answer.output))):
+            found = f"{call} is admitted, but a mutating rule undoes {undone}."
+            return Rejection(Refusal("workload-denied", found, _ADMIT_IT), "")
+        return None
+
     def execute(self, pod: str, container: str, command: Sequence[str], seconds: float) -> str:
         """What the ``command`` prints in a container that runs."""
         self._require_effects()
@@ -132,24 +170,51 @@ class Kubectl:
     def _run(self, *arguments: str, given: Object | None = None, seconds: float = _SECONDS) -> str:
         own = itertools.takewhile(lambda word: word != "--", arguments)
         call = f"kubectl {' '.join(word for word in own if not word.startswith('-'))}"
+        answer = self._call(call, arguments, given, seconds)
+        if answer.status:
+            raise _failure(call, answer.words, given)
+        return answer.output
+
+    def _call(self, call: str, arguments: Sequence[str], given: Object | None, seconds: float) -> Answer:
         try:
-            answer = self._runner([*self.command, *arguments], json.dumps(given) if given else "", seconds)
+            return self._runner([*self.command, *arguments], json.dumps(given) if given else "", seconds)
         except TimeoutError:
             raise Unsettled("node-unreachable", f"{call} has had no answer in {seconds} s.", _REACH_IT) from None
         except OSError as error:
             found = f"kubectl cannot be run on the controller: {error.strerror}."
             raise Refusal("controller-requirements", found, "Install kubectl, in a folder of PATH.") from None
-        if answer.status:
-            raise _failure(call, answer.words, given)
-        return answer.output
+
+
+def _read_first_object(call: str, printed: str) -> Object:
+    try:
+        return dict(json.JSONDecoder().raw_decode(printed.lstrip())[0])
+    except ValueError:
+        raise Unsettled("node-unreachable", f"{call} has printed no JSON.", _REACH_IT) from None
+
+
+def _find_undone(patch: Object, admitted: Object) -> Iterator[str]:
+    """Return the paths of the fields that a ``patch`` sets, and the ``admitted`` object lacks. Lists may have grown."""
+    for key, value in patch.items():
+        there = admitted.get(key)
+        if value is None or key == "managedFields":
+            continue
+        if isinstance(value, dict):
+            yield from (f"{key}.{path}" for path in _find_undone(value, there or {}))
+        elif any(item not in (there or []) for item in value) if isinstance(value, list) else value != there:
+            yield key
 
 
 def _failure(call: str, printed: str, given: Object | None) -> Refusal:
     """The API and its webhooks may quote what they were ``given``, in any spelling. So little is told of data."""
-    said = _QUOTES_OBJECT.sub("...", (printed.strip().splitlines() or ["no reason given"])[-1])[:400]
+    lines = printed.strip().splitlines() or ["no reason given"]
+    # A webhook may give its reasons in the lines that follow.
+    first = next((number for number, line in enumerate(lines) if _NOT_ADMITTED.search(line)), -1)
+    said = _QUOTES_OBJECT.sub("...", " ".join(" ".join(lines[first:]).split()))[:400]
     if given and given.keys() & {"data", "binaryData"}:
         reason = _CHANGED.search(printed) or _NO_ROOM.search(printed) or _DENIED.search(printed)
-        said = f"{reason[0] if reason else 'no answer'} (the rest is hidden, since it may quote the configuration)"
+        rule = _RULE.search(printed)
+        said = (reason[0] if reason else "no answer") + (f", by {rule[0]}" if rule else "")
+        said += " (the rest is hidden, since it may quote the configuration)"
     found = f"{call} has failed: {said.rstrip('.')}."
     if _CHANGED.search(printed):
         return Unsettled("config-changed", found, "Find what changes the workload all the time, and pause that.")

@@ -11,16 +11,20 @@ from typing import NamedTuple
 
 from ..refusal import Refusal
 from .kubectl import Object, name_of
-from .online import revisions_of
+from .revisions import revisions_of
 from .sharing import find_sharing_workloads, refuse_other_readers
 from .workload import Workload
-from .writers import unknown_owners, unpaused
+from .writers import unpaused, unpaused_owners
 
 _NEIGHBOURS = {
     "deployments": "apps", "statefulsets": "apps", "daemonsets": "apps", "jobs": "batch", "cronjobs": "batch",
     "horizontalpodautoscalers": "autoscaling",
 }  # fmt: skip
 """The resources, with their groups, that may have the workload's configuration or scale it."""
+_COPY_IT = (
+    "The API lets nobody change that. Deploy the workload with a mutable copy under another name: see 'An immutable"
+    " configuration' in docs/kubernetes.md."
+)
 
 
 class Survey(NamedTuple):
@@ -39,23 +43,33 @@ def survey(workload: Workload) -> Survey:
     if any(one.code == "workload-denied" for one in found):
         return Survey(found, {})
     neighbours = workload.kubectl.find(",".join(f"{resource}.{group}" for resource, group in _NEIGHBOURS.items()))
-    target = {"kind": workload.found["kind"], "name": workload.found["metadata"]["name"]}
-    scalers = [one for one in neighbours if target.items() <= one["spec"].get("scaleTargetRef", {}).items()]
+    scalers = _find_autoscalers(workload, neighbours)
     found += [*unpaused([*own, *scalers], workload.settings.paused), *refuse_other_readers(workload, neighbours)]
     most = {name_of(scaler): scaler["spec"]["maxReplicas"] for scaler in scalers}
     return Survey(found, most, find_sharing_workloads(workload, neighbours))
 
 
+def _find_autoscalers(workload: Workload, neighbours: Sequence[Object]) -> list[Object]:
+    """Return the autoscalers of the workload, of its ReplicaSets, and of its owners, which hand their replicas on."""
+    owned = [workload.found, *(pod.found for pod in workload.live_pods)]
+    owners = [owner for found in owned for owner in found["metadata"].get("ownerReferences", [])]
+    names = {workload.name, *(f"{owner['kind']}/{owner['name']}".lower() for owner in owners)}
+    targets = ((neighbour, neighbour["spec"].get("scaleTargetRef")) for neighbour in neighbours)
+    return [scaler for scaler, target in targets if target and f"{target['kind']}/{target['name']}".lower() in names]
+
+
 def _of_own(workload: Workload, own: Sequence[Object]) -> Iterator[Refusal]:
     spec = workload.found["spec"]
     for one in own:
-        yield from unknown_owners(one)
+        yield from unpaused_owners(one, workload.settings.paused)
         if one.get("immutable"):
-            do = "Deploy the workload with one that is not."
-            yield Refusal("config-not-writable", f"{name_of(one)} is immutable.", do)
-    if spec.get("paused") or spec.get("updateStrategy", {}).get("rollingUpdate", {}).get("partition"):
-        found = f"The rollout of {workload.name} is paused, or has a partition: new pods would not get the gate."
-        yield Refusal("workload-rollout", found, "Resume it, or set the partition to 0, and let it end.")
+            yield Refusal("config-not-writable", f"{name_of(one)} is immutable.", _COPY_IT)
+    if workload.is_paused and workload.serves and not workload.notes.hold:
+        found = f"The rollout of {workload.name} is paused. A run would resume it, with all changes that wait."
+        yield Refusal("workload-rollout", found, "Resume it, and let it end.")
+    if spec.get("updateStrategy", {}).get("rollingUpdate", {}).get("partition"):
+        found = f"The rollout of {workload.name} has a partition: new pods would not get the gate."
+        yield Refusal("workload-rollout", found, "Set the partition to 0, and let the rollout end.")
     if spec.get("persistentVolumeClaimRetentionPolicy", {}).get("whenScaled") == "Delete":
         found = f"The cluster would delete the volumes of {workload.name} when it is scaled to 0."
         yield Refusal("workload-unsupported", found, "Set whenScaled to Retain for the time of the run.")

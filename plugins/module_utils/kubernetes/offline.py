@@ -19,7 +19,9 @@ from ..refusal import Refusal
 from .mounts import mounts
 from .notes import Hold
 from .pods import seconds_of
+from .revisions import find_ungated_replica_sets
 from .sharing import read_siblings, require_no_other_reader
+from .since_plan import refuse_replaced_pods, refuse_second_pod
 from .waits import seconds_to_end, seconds_to_start
 from .workload import Workload
 from .writers import writer_of
@@ -105,6 +107,9 @@ def _new_hold(workload: Workload, run: Run, planned: Mapping[str, str]) -> Hold:
         raise Refusal("hold-impossible", found, "Restore that Secret from a backup.")
     if staged and staged.source != workload.files:
         raise Refusal("config-changed", f"The configuration in {key.source} has changed since the new one was staged.")
+    refuse_second_pod(workload, planned)
+    if not _may_go_on(workload):
+        refuse_replaced_pods(workload, planned)
     if (vanished := _vanished(workload, planned)) and not _may_go_on(workload):
         found = f"The API has lost {_names(vanished.values())} since the plan, and nobody has seen the end."
         raise Refusal("proof-missing", found, FENCE_IT)
@@ -183,7 +188,9 @@ def _watch(workload: Workload, run: Run, planned: Mapping[str, str]) -> None:
 def _refuse_a_second_undoing(workload: Workload) -> None:
     if len(workload.stop.undoings) > 1:
         found = f"{workload.stop.undoings[-1]}. That has undone the hold twice, and would undo the new configuration."
-        raise Refusal("hold-impossible", found, _PAUSE_IT)
+        paused = ", ".join(workload.settings.paused)
+        check = f" See that what atlasdb_kubernetes_paused names is really paused: {paused}." if paused else ""
+        raise Refusal("hold-impossible", found, _PAUSE_IT + check)
 
 
 def _end_pods(workload: Workload, run: Run, patience: float) -> bool:
@@ -231,6 +238,13 @@ def require_ended(workload: Workload) -> None:
         raise Refusal("proof-missing", found, f"{FENCE_IT} If it only ends slowly, raise atlasdb_stop_timeout.")
 
 
+def require_gated(workload: Workload) -> None:
+    """Refuse if the cluster may still make a pod without the gate that the template has."""
+    if ungated := find_ungated_replica_sets(workload):
+        found = f"{_names(ungated)} may make pods without the scheduling gate of {workload.name}."
+        raise Refusal("hold-impossible", found, "Stop whatever pauses the Deployment or scales its ReplicaSets.")
+
+
 def _may_go_on(workload: Workload) -> bool:
     return workload.settings.fenced or bool(workload.settings.accept_unproven)
 
@@ -255,6 +269,7 @@ def prove(workload: Workload) -> list[dict[str, Any]]:
         undoing = workload.stop.undoings[-1:] or [f"The hold of {workload.name} is not in place"]
         raise Refusal("hold-impossible", f"{undoing[0]}.", _PAUSE_IT)
     require_ended(workload)
+    require_gated(workload)
     require_no_other_reader(workload)
     ended = "the containers of every pod were seen to have ended" if held.seen else "no pod was seen"
     if workload.unproved:

@@ -19,6 +19,7 @@ from .cause import cause_of
 from .kubectl import FIELD_MANAGER, name_of
 from .pods import is_gated
 from .replaced_file import replace_pods_with_hold
+from .revisions import has_gate, read_revisions
 from .switching import last_switch
 from .waits import seconds_to_start
 from .workload import Stop, Workload
@@ -58,16 +59,18 @@ def await_service(workload: Workload, run: Run) -> dict[str, Any]:
             continue
         failing = sum(pod.is_crash_looping(workload.container["name"]) for pod in workload.live_pods)
         if waited > 1 or (not workload.ready_pods and failing >= min(_COMMON, replicas)):
-            _make_pod(workload, replicas, 0)
+            make_pod(workload, replicas, 0)
             cause = cause_of(workload)
             found = f"{cause.line}. {workload.name} does not serve after its start. {cause.evidence}"
             raise FailedStart("node-unhealthy", found, ADVICE.get(cause.kind, _SEE_LOG), cause.kind, cause.line)
+        if workload.is_paused:
+            workload.scale(workload.replicas, held_by=None)
         # A StatefulSet waits for such a pod for ever.
         workload.delete([pod for pod in workload.pods if is_gated(pod.spec)])
         if workload.starts_in_turn and (workload.skipped or failing or waited > 1 / 2 or _may_await_quorum(workload)):
             there = {pod.name.rpartition("-")[2] for pod in workload.pods}
             missing = [place for place in range(replicas) if str(workload.first_ordinal + place) not in there]
-            _make_pod(workload, replicas, max(missing, default=0))
+            make_pod(workload, replicas, max(missing, default=0))
         workload.read_later()
     return {
         "kind": "serving",
@@ -87,7 +90,7 @@ def _may_await_quorum(workload: Workload) -> bool:
     return bool(waiting) and last_switch(workload) != SWITCHED
 
 
-def _make_pod(workload: Workload, replicas: int, place: int) -> None:
+def make_pod(workload: Workload, replicas: int, place: int) -> None:
     """Have a StatefulSet count from the pod at ``place``, so that it makes that one without waiting for those before.
 
     It ends no pod below its count until all the others are ready. With 0 it counts as it did.
@@ -116,16 +119,7 @@ def tidy(workload: Workload) -> None:
         awaited = {} if workload.settings.accept_unproven else workload.unproved
         notes = replace(notes, switch=replace(notes.switch, served=True), awaited=awaited)
     workload.note(replace(notes, former={}))
-    labels = ",".join(
-        f"{key}={value}" for key, value in workload.found["spec"]["selector"].get("matchLabels", {}).items()
-    )
-    gated = [
-        name_of(one)
-        for one in workload.kubectl.find(revisions_of(workload), f"--selector={labels}")
-        if any(owner["uid"] == metadata["uid"] for owner in one["metadata"].get("ownerReferences", []))
-        and is_gated(one.get("data", one)["spec"]["template"]["spec"])
-    ]
-    if gated:
+    if gated := [name_of(revision) for revision in read_revisions(workload) if has_gate(revision)]:
         workload.kubectl.delete(gated)
     managers = metadata.get("managedFields", [])
     if (others := [one for one in managers if one["manager"] != FIELD_MANAGER]) != managers:
@@ -144,8 +138,3 @@ def _settle_strategy(workload: Workload) -> None:
             f"{workload.name} keeps the strategy Recreate, which the run has given it: with {former['type']} a rollout"
             " lets timestamps go back. Put that into its chart."
         )
-
-
-def revisions_of(workload: Workload) -> str:
-    """The resource in which the cluster keeps the workload's former templates."""
-    return "replicasets" if workload.found["kind"] == "Deployment" else "controllerrevisions"

@@ -152,6 +152,7 @@ def prove_configured(workload: Workload) -> dict[str, Any]:
         found = f"{workload.name} does not have the file and the gate that the run has given it."
         raise Refusal("proof-missing", found, "Pause whatever deploys it.")
     offline.require_ended(workload)
+    offline.require_gated(workload)
     detail = f"{workload.install} is what a run has switched in, and new pods are gated"
     return {"kind": "configured", "how": how, "seen_before": workload.was_seen, "detail": detail}
 

@@ -26,6 +26,7 @@ from .mounts import Key, container_with, mounts
 from .notes import Files, Hold, Notes, name_notes
 from .pods import EXPIRED_SECONDS, HELD, Pod, is_gated
 from .templates import Templates
+from .writers import writer_of
 
 HELD_BY = "atlasdb.timelock/held-by"
 _UNIT = re.compile(r"(deployment|statefulset)/[a-z0-9][a-z0-9.-]*")
@@ -229,8 +230,15 @@ class Workload:
         return self.is_lone_deployment and self.found["spec"].get("strategy", {}).get("type") != "Recreate"
 
     @property
+    def is_paused(self) -> bool:
+        """Whether its controller only scales the ReplicaSets that there are, and makes none for a new template."""
+        return bool(self.found["spec"].get("paused"))
+
+    @property
     def rollout(self) -> str | None:
-        """What shows that a rollout is under way."""
+        """What shows that a rollout is under way. One that is paused is not."""
+        if self.is_paused:
+            return None
         if not self.is_observed:
             return "its controller has not seen its last change"
         updated, there = (self.found["status"].get(count, 0) for count in ("updatedReplicas", "replicas"))
@@ -248,8 +256,13 @@ class Workload:
 
     @property
     def was_seen(self) -> bool:
-        """Whether it has pods, or had some when a run stopped it. Nobody has seen the end of any other."""
-        return bool(self.live_pods or (self._stopped_by and self._stopped_by.seen))
+        """Whether it has pods, or had some when a run stopped it. Nobody has seen the end of any other.
+
+        That stop counts until the workload has served again: the cluster may make no pod for its start.
+        """
+        switch = self.notes.switch
+        stop = self._stopped_by or (switch.hold if switch and not switch.served else None)
+        return bool(self.live_pods or (stop and stop.seen))
 
     @property
     def _stopped_by(self) -> Hold | None:
@@ -362,16 +375,21 @@ class Workload:
         """Set replicas, gate and annotation in one write. Return whether that was needed.
 
         The annotation is there only with the gate, since a Deployment copies it to its current ReplicaSet for good.
+        A paused Deployment is resumed, since its pods would neither get the gate nor lose it.
         """
         gated = held_by is not None
         now = self.replicas, self.is_gated, self.found["metadata"].get("annotations", {}).get(HELD_BY), self.skipped
-        if now == (replicas, gated, held_by, skipped):
+        must_resume = self.is_paused and (gated or self.is_gated or not self.serves)
+        if now == (replicas, gated, held_by, skipped) and not must_resume:
             return False
         gate = {"name": HELD, **({} if gated else {"$patch": "delete"})}
         spec: Object = {"template": {"spec": {"schedulingGates": [gate]}}} if gated != self.is_gated else {}
         if skipped != self.skipped:
             self.keep("ordinals")
             spec["ordinals"] = {"start": self.first_ordinal + skipped} if skipped else self.notes.former["ordinals"]
+        if must_resume:
+            spec["paused"] = None
+            self.warnings.append(f"{writer_of(self.found, 'paused')} has paused {self.name}. The run resumes it.")
         self.change({**spec, "replicas": replicas - skipped}, annotations={HELD_BY: held_by})
         return True
 

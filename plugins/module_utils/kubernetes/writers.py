@@ -60,12 +60,16 @@ def unpaused(objects: Sequence[Object], paused: Sequence[str]) -> Iterator[Refus
             yield Refusal("workload-managed", found, f"{tool.pause}. Then add {name} to atlasdb_kubernetes_paused.")
 
 
-def unknown_owners(found: Object) -> Iterator[Refusal]:
-    """A refusal for each owner of the object that is no known tool."""
+def unpaused_owners(found: Object, paused: Sequence[str]) -> Iterator[Refusal]:
+    """Refuse each owner of the object that is no known tool, unless ``paused`` names it as KIND/NAME or KIND."""
+    declared = {name.lower() for name in paused}
     for owner in found["metadata"].get("ownerReferences", []):
-        if not any(owner["kind"] in tool.marks for tool in _TOOLS.values()):
+        name = f"{owner['kind']}/{owner['name']}".lower()
+        is_known = any(owner["kind"] in tool.marks for tool in _TOOLS.values())
+        if not is_known and declared.isdisjoint({name, owner["kind"].lower()}):
             whose = f"{name_of(found)} belongs to {owner['kind']} {owner['name']}"
-            yield Refusal("workload-managed", f"{whose}, whose operator would undo the hold.")
+            do = f"Pause that operator, or scale it to 0. Then add {name} to atlasdb_kubernetes_paused."
+            yield Refusal("workload-managed", f"{whose}, whose operator would undo the hold.", do)
 
 
 def _marks(metadata: Object) -> set[str]:

@@ -11,11 +11,12 @@ from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from dataclasses import asdict
-from functools import lru_cache
+from functools import lru_cache, partial
 from typing import Any, cast
 
 from ..addresses import split
 from ..arguments import KVS, LOGIN, TIMELOCK
+from ..planning import internal_errors
 from ..planning.checks.fence import old_login
 from ..planning.checks.timelock_checks import own_namespaces
 from ..planning.course import MIGRATE, NEW_LIST, RENAME, REVERSE, ROLLING, WHOLE
@@ -129,6 +130,8 @@ def fleet_plan(caller: Caller, **params: Any) -> Result:
         stores = {store["service"]: view for store, view in zip(named, views)}
     fresh = {}
     if (params["fresh_timestamps"] or _is_lost(params)) and not caller.check_mode:
+        try_records = partial(_try_records, params)
+        params["nodes"], stores = internal_errors.set_aside_failing(params["nodes"], stores, try_records)
         fresh = _fresh_timestamps(params, stores, _listed(params, timelock))
         timelock["fresh"] = discount_own_timestamps(fresh, stores)
     settings: Settings = {
@@ -208,6 +211,8 @@ def _look_at_store(named: dict, params: dict, ahead: dict, fleet: Fleet) -> Stor
             view.update(SparePoolers(named["service"], view, nodes, fleet, asked).seen(named["poolers"]))
     except Refusal as refusal:
         view["refusal"] = _with_way_into_cluster(refusal, members)
+    except Exception as error:
+        return {"refusal": internal_errors.refuse_for_error(named["service"], error)}
     return view
 
 
@@ -251,6 +256,12 @@ def _listed(params: dict, timelock: dict) -> list:
         return open_timelock(params).namespaces()
     except Refusal:
         return []
+
+
+def _try_records(params: dict, nodes: list, stores: dict) -> None:
+    """Read from the services' facts all that taking fresh timestamps needs, without taking one."""
+    own_namespaces(nodes, stores, params["servers"], params["take_over"], holder_gone)
+    discount_own_timestamps({}, stores)
 
 
 def _fresh_timestamps(params: dict, stores: dict, listed: list) -> dict:

@@ -19,6 +19,8 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from ..kubernetes import offline, online, switching
 from ..kubernetes.chart_patch import patch_of
+from ..kubernetes.dry_run.admission import check_admission
+from ..kubernetes.dry_run.recording import Change
 from ..kubernetes.info import look
 from ..kubernetes.kubectl import Runner, Unsettled, WouldChange
 from ..kubernetes.notes import Files
@@ -49,7 +51,9 @@ _SERVICE = {
 }  # fmt: skip
 """What counts for a workload of the option ``service``."""
 RELEASE_PODS = "release_pods"
-"""The one module that is for workloads alone. It takes the options of node_info."""
+DRY_RUN = "dry_run"
+_ONLY_FOR_WORKLOADS = {RELEASE_PODS: {}, DRY_RUN: {"change": {"type": "dict", "required": True}}}
+"""The calls that no host has, with their options besides those of node_info. ``change`` has the fields of Change."""
 _ATTEMPTS = 30
 _AWAY_SECONDS = 2.0
 
@@ -60,7 +64,8 @@ def on_kubernetes(module: str, arguments: Parameters, check_mode: bool, runner: 
     """The result of the node's ``module``. ``runner`` runs kubectl."""
     service = {key: value for key, value in arguments["service"].items() if key in _SERVICE and value is not None}
     options = {
-        **import_module(f"{__package__}.{'node_info' if module == RELEASE_PODS else module}").ARGUMENT_SPEC,
+        **import_module(f"{__package__}.{'node_info' if module in _ONLY_FOR_WORKLOADS else module}").ARGUMENT_SPEC,
+        **_ONLY_FOR_WORKLOADS.get(module, {}),
         "service": {"type": "dict", "options": _SERVICE},
     }
     validated = ArgumentSpecValidator(options).validate({**arguments, "service": service})
@@ -95,6 +100,9 @@ def _work(module: str, parameters: Parameters, check_mode: bool, runner: Runner,
             _release_pods(workload)
             return
         workload.read()
+        if module == DRY_RUN:
+            result["objections"] = check_admission(workload, Change(**parameters["change"]))
+            return
         if run is None:
             question = parameters["timelock"]
             result.update(look(workload), reach=question and reach(workload, question, may_try))

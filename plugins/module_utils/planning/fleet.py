@@ -13,6 +13,7 @@ from ..identity import bound_of
 from ..printable import printable
 from ..refusal import Refusal
 from ..stores.record import Holder
+from . import internal_errors
 from .checks import fence, inventory, kept_plan, task_files
 from .checks.dependents import dependents, depends, unseen, words
 from .checks.shared_files import shared_file_facts
@@ -22,7 +23,7 @@ from .facts import Request, Service, Timelock
 from .next_command import next_command
 from .nodes import FleetNode, Node, config_of
 from .on_record import OnRecord
-from .outputs.status import status_of
+from .outputs.status import no_command, status_of, trouble
 from .outputs.table import diff_lines, rehearsal_lines, table
 from .plan_file import KeptPlan, kept_service
 from .procedures.rename import wrong_request
@@ -67,8 +68,19 @@ def plan_fleet(nodes: list[FleetNode], stores: Stores, timelock: dict, settings:
     """What would be done with every service that is in the play.
 
     ``nodes`` are in the order of their group. ``timelock`` has the fields of a Timelock. With a ``way_out`` each
-    service is planned for what ``choices`` has for it, as in ``choice_of``.
+    service is planned for what ``choices`` has for it, as in ``choice_of``. A service whose planning fails is refused.
     """
+
+    def plan(nodes: list[FleetNode], stores: Stores) -> FleetPlan:
+        return _plan_services(nodes, stores, timelock, settings)
+
+    try:
+        return plan(nodes, stores)
+    except Exception:  # It comes from what compares the services, or lists them.
+        return plan(*internal_errors.set_aside_failing(nodes, stores, plan))
+
+
+def _plan_services(nodes: list[FleetNode], stores: Stores, timelock: dict, settings: Settings) -> FleetPlan:
     services = inventory.services_of(nodes)
     way_out, kept = settings.get("way_out"), settings["kept"]
     # A way out takes only the other services' addresses from a plan file, which was made before the unfinished run.
@@ -99,9 +111,11 @@ def plan_fleet(nodes: list[FleetNode], stores: Stores, timelock: dict, settings:
     )
     clients = clients_of(read, stores, kept)
     shared = shared_file_facts(services)
-    plans: dict[str, ServicePlan] = {}
-    for name in playing:
+
+    def plan_one(name: str) -> ServicePlan:
         members, store, choice = services[name], stores.get(name) or {}, choices[name]
+        if "refusal" in store and store["refusal"].code == internal_errors.INTERNAL_ERROR:
+            return internal_errors.plan_refusal(members, store["refusal"])
         found = [refusals[name] for refusals in (disputed[choice.direction], *between) if name in refusals]
         found += depending[choice.direction == MIGRATE and not choice.puts_back].get(name, [])
         found += inventory.disagreeing_variables(members)
@@ -136,6 +150,16 @@ def plan_fleet(nodes: list[FleetNode], stores: Stores, timelock: dict, settings:
                 note_overlooked_clients(plan.view, unidentified_clients(clients, name)),
             )
             plan = plan._replace(notes=[*plan.notes, *filter(None, notes)])
+        # The status is made of this plan later, where an error would cost all services theirs.
+        trouble(plan, status_of(plan), no_command)
+        return plan
+
+    plans: dict[str, ServicePlan] = {}
+    for name in playing:
+        try:
+            plan = plan_one(name)
+        except Exception as error:
+            plan = internal_errors.plan_refusal(services[name], internal_errors.refuse_for_error(name, error))
         plans[name] = plan._replace(addresses=clients[name]["addresses"] if name in clients else [], number=len(plans))
     reasons = [refusal.result()["msg"] for refusal in fleet]
     reasons += [printable(f"{name}: {refusal['msg']}") for name, plan in plans.items() for refusal in plan.refusals]

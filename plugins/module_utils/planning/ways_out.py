@@ -52,8 +52,17 @@ def choose(way_out: str, service: Service, highest_issued: str | None = None) ->
     service = asking(service, Choice())
     if service.is_cornered and highest_issued is None and (onward := _to_turn_around(service)):
         return onward
+    if _is_left_held(service):
+        return Choice(puts_back=True)
     goes_back = way_out == ABORT or service.record.is_being_put_back
     return (_to_abort if goes_back else _to_resume)(service, highest_issued)
+
+
+def _is_left_held(service: Service) -> bool:
+    """Return whether workloads of an embedded service are held, although no run is unfinished."""
+    held = [node for node in service.read if node.mode == HELD]
+    is_embedded = service.state == ACTIVE and len(service.embedded) == len(service.nodes)
+    return bool(held) and is_embedded and not service.record.unfinished and all(node.workload for node in held)
 
 
 def _to_turn_around(service: Service) -> Choice | None:

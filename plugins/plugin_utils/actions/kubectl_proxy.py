@@ -23,7 +23,8 @@ import time
 from collections.abc import Sequence
 from contextlib import ExitStack, closing, suppress
 from typing import IO
-from urllib.parse import quote, urlencode
+from urllib.parse import quote, urlencode, urlsplit
+from urllib.request import getproxies, proxy_bypass
 
 from ...module_utils.kubernetes.cluster_names import Obstacle, PodName
 from ...module_utils.kubernetes.kubectl import Object
@@ -50,6 +51,10 @@ _DATA, _ERRORS = 0, 1
 """The channels of a forwarded port. A message begins with its channel, and the first of each has only the port."""
 _MOST_BYTES = 1 << 15
 _REACH_IT = "See that kubectl reaches the cluster from here, and check atlasdb_kubernetes_context."
+_WITHOUT_PROXY = (
+    "Use a controller that reaches the API directly, or a local tunnel to it as the kubeconfig's server. Or reach the"
+    " stores and TimeLock through timelock_via."
+)
 _RIGHTS = (
     "In each namespace of timelock_via_kubernetes, let it list services, endpointslices and pods, and get and create"
     " pods/portforward."
@@ -111,10 +116,32 @@ class KubectlProxy:
                 url, socket=self._connect(), subprotocols=["v4.channel.k8s.io"], suppress_origin=True
             )
         except websocket.WebSocketBadStatusException as error:
-            raise _refused(f"use pods/portforward of {pod}", error.status_code, error.resp_body or b"") from None
+            body = error.resp_body or b""
+            # The API answers with JSON, and kubectl tells of its own failure in plain text.
+            is_from_kubectl = error.status_code >= http.client.INTERNAL_SERVER_ERROR and not body.startswith(b"{")
+            refused = _refused(f"use pods/portforward of {pod}", error.status_code, body)
+            raise (self._blame_proxy(refused) if is_from_kubectl else refused) from None
         except (OSError, websocket.WebSocketException) as error:
-            raise _no_answer(error) from None
+            raise self._blame_proxy(_no_answer(error)) from None
         return Forward(wire)
+
+    def _blame_proxy(self, obstacle: Obstacle) -> Obstacle:
+        """Return the ``obstacle`` of a forward, with its cause if kubectl reaches the API through a proxy.
+
+        kubectl proxy takes that for lists, and connects directly for a WebSocket. The proxy's URL may have a password.
+        """
+        command = [*self.kubectl, "config", "view", "--minify", "--output=json"]
+        try:
+            cluster = json.loads(run_on_controller(command, "", ANSWER_SECONDS).output)["clusters"][0]["cluster"]
+            server = urlsplit(cluster["server"])
+        except (OSError, ValueError, LookupError, TypeError):
+            return obstacle
+        by_variable = server.scheme in getproxies() and not proxy_bypass(server.netloc)
+        if not (cluster.get("proxy-url") or by_variable):
+            return obstacle
+        setting = "proxy-url in the kubeconfig" if cluster.get("proxy-url") else f"{server.scheme.upper()}_PROXY"
+        cause = f"kubectl reaches the API through a proxy ({setting}), which it does not use to forward a port."
+        return Obstacle(f"{cause} {obstacle.found}", _WITHOUT_PROXY)
 
     def _connect(self) -> socket.socket:
         """Starts kubectl if it does not run, or runs no more."""

@@ -160,10 +160,11 @@ argument_specs:
         type: list
         elements: str
         default: []
-        choices: [argocd, flux, keda, external-secrets, config-sync]
         version_added: 0.4.0
         description:
-          - The tools that manage the workload, and that you have paused for the time of the run.
+          - What manages the workload or its configuration, and is paused for the time of the run.
+          - A tool is V(argocd), V(flux), V(keda), V(external-secrets) or V(config-sync). Any other owner is named as
+            C(KIND/NAME), or by its C(KIND) alone.
       atlasdb_kubernetes_watch_seconds:
         type: int
         default: 5

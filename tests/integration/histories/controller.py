@@ -26,6 +26,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import
     node_online,
     node_stage,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import internal_errors
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.failed_services import (
     plain_command_lines,
 )
@@ -160,6 +161,7 @@ def simulating():
             "holder_of_worker",
             lambda _run: {"user": "operator", "host": "controller", "since": f"{CLOCK.date():%FT%TZ}"},
         ),
+        (internal_errors, "refuse_for_error", _report_crash),
         (journal, "read", lambda _path: []),
         (opening, "PostgresStore", lambda _kvs: Store(MACHINE.world)),
         (cluster, "TimeLock", lambda urls, **_options: TimeLock(MACHINE.world, urls)),
@@ -320,6 +322,10 @@ class Run(Interpreter):
         action = SimpleNamespace(_task=SimpleNamespace(args=arguments))
         stamped = ProvingAction.stamped(action, result, taken, {"inventory_hostname": host})
         return {**result, **stamped, "seconds": self.world.now - began["wall"]}
+
+
+def _report_crash(_service, error):
+    raise error
 
 
 def _without_crash(result):

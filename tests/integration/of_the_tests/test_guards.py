@@ -95,6 +95,10 @@ GUARDS = {
         f"{PLAN}/test_siblings.py::test_the_workload_is_stopped_unless_a_pod_is_known_to_serve_on_timelock",
         "service.record.began",
     ),
+    "a_paused_deployment_has_a_gated_replica_set": Guard(
+        "kubernetes/revisions.py", "workload.is_paused and replica_set is newest",
+        f"{UNITS}/kubernetes/test_neighbours.py::test_the_gate_is_proved_by_the_replica_sets",
+    ),
     "no_second_pod_starts_beside_a_lost_one": Guard(
         "kubernetes/switching.py", "held.replicas == 1",
         f"{WORKLOAD}::test_a_single_replica_gets_no_second_pod_beside_a_lost_one",

@@ -103,8 +103,14 @@ def check_holds_have_a_run(service: Service) -> list[Refusal]:
     for node in service.read:
         if node.mode != HELD:
             continue
-        held = f"{node.name} is held by run {node.hold['run_id']}"
-        if 0 < node.obeyed_epoch <= service.record.epoch:
+        # A workload's hold does not name its run, which is the last one that it has obeyed.
+        run = node.hold.get("run_id") or (node.probe.get("epoch") or {}).get("run_id", "unknown")
+        held = f"{node.name} is held by run {run}"
+        is_on_record = 0 < node.obeyed_epoch <= service.record.epoch
+        if is_on_record and node.workload:
+            left = Refusal("config-nodes-disagree", f"{held}, which has ended without releasing it.", _RELEASE_IT)
+            refusals += [] if service.request.puts_back else [left]
+        elif is_on_record:
             do = _GO_ON if node.hold.get("playbook") == SERVER_LIST else GIVE_IT_THEIRS
             refusals.append(Refusal("config-nodes-disagree", f"{held}, which has ended without this node.", do))
         else:
@@ -112,6 +118,7 @@ def check_holds_have_a_run(service: Service) -> list[Refusal]:
     return refusals
 
 
+_RELEASE_IT = "Have a run release it, which gives the workload its file and its replicas back."
 _GO_ON = "Finish what that run began, which gives the node the new list and starts it."
 
 

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from ...refusal import Refusal
 from ..course import MIGRATE, MOVES, NEW_LIST, REVERSE, ROLLING, Course
 from ..facts import Findings, Service
-from ..nodes import TIMELOCK, Node
+from ..nodes import Node
 from ..store_look import asks_for_fence, will_be_fenced
 from .client_migration import AUTOMATED
 from .replaced_files import has_old_file_back
@@ -24,6 +24,7 @@ _AWAIT_IT = (
     " processes are gone, and say so in timelock_accept_unproven."
 )
 _SCALE_IT = "Scale it to 1, and keep any autoscaler from raising that."
+_GO_ON = "It is held with these replicas. Take it to TimeLock, and scale it to 1 before any rollback."
 _FENCE = "Put up a fence (atlasdb_kvs_new_login)"
 
 
@@ -103,10 +104,22 @@ def _leader_block(service: Service, node: Node) -> Iterator[Refusal]:
     if node.replicas > 1 and node.mode == "embedded" and not (service.invalidated or service.record.unfinished):
         found = f"{node.name} has {node.replicas} replicas, and no leader block: each issues timestamps of its own."
         yield Refusal(_UNSUPPORTED, found, _SCALE_IT)
-    goes_back = service.request.direction == REVERSE and node.own_mode == TIMELOCK
-    if goes_back and node.replicas > 1 and node.config.get("leaders_back", 0) is None:
+        return
+    goes_back = service.request.direction == REVERSE or service.request.puts_back
+    if goes_back and node.replicas > 1 and _may_start_leaderless(service, node):
         found = f"{node.name} has {node.replicas} replicas, and its embedded configuration has no leader block."
-        yield Refusal("reverse-multi-node", found, _SCALE_IT)
+        yield Refusal("reverse-multi-node", found, _GO_ON if node.hold else _SCALE_IT)
+
+
+def _may_start_leaderless(service: Service, node: Node) -> bool:
+    """Return whether the run may start the workload with an embedded file that has no leader block."""
+    is_embedded = node.own_mode == "embedded"
+    if service.request.direction != REVERSE:
+        return is_embedded and not service.invalidated
+    # The status weighs a rollback without the file that it would bring, so the kept one has to tell.
+    config = node.config
+    has_no_leaders = config["leaders_back"] is None if "leaders_back" in config else config.get("leaderless")
+    return not service.request.puts_back and bool(is_embedded or has_no_leaders)
 
 
 def _check_autoscalers(service: Service, node: Node) -> Iterator[Refusal]:
@@ -114,27 +127,27 @@ def _check_autoscalers(service: Service, node: Node) -> Iterator[Refusal]:
 
     The load of a starting JVM is enough to set it off.
     """
-    is_embedded = node.own_mode == "embedded"
-    if service.request.direction == REVERSE:
-        may_start = not service.request.puts_back and (is_embedded or node.config.get("leaders_back", 0) is None)
-    else:
-        may_start = is_embedded and not service.invalidated
     for name, most in node.workload.get("autoscalers", {}).items():
-        if may_start and most > 1:
+        if most > 1 and _may_start_leaderless(service, node):
             found = f"{name} may raise {node.name} to {most} replicas, and its embedded file has no leader block."
             yield Refusal(_UNSUPPORTED, found, "Set its maxReplicas to 1 for as long as the service is embedded.")
 
 
 def find_leaderless_pods(service: Service) -> list[Refusal]:
-    """Return an alarm for each workload of which several embedded pods serve without a leader block."""
+    """Return an alarm for each workload of which several embedded pods serve without a leader block.
+
+    A pod that is being deleted is not ready, and issues timestamps until it has ended.
+    """
+    serving = [node for node in service.read if service.live and node.mode == "embedded" and node.workload.get("ready")]
+    counts = {node.name: node.workload["ready"] + len(node.workload["ending"]) for node in serving}
     return [
         Refusal(
             "second-timestamp-service",
-            f"{node.workload['ready']} pods of {node.name} serve without a leader block: their timestamps go back.",
+            f"{count} pods of {name} serve without a leader block: their timestamps go back.",
             _SCALE_IT,
         )
-        for node in service.read
-        if service.live and node.mode == "embedded" and node.workload.get("ready", 0) > 1
+        for name, count in counts.items()
+        if count > 1
     ]
 
 

@@ -91,14 +91,19 @@ class Inside:
 
     def grant(self, workload: Workload, *namespaces: str) -> None:
         """The Roles of the manual to OPERATOR: that for the `workload`, and that for the route in `namespaces`."""
-        for heading, places in (("## Kubernetes", [workload.namespace]), ("### Into the cluster", namespaces)):
-            text = re.search(rf"{heading}\n.*?```yaml\n(.*?)```", PAGE, re.DOTALL)[1].replace("orders", workload.name)
-            role = next(one for one in yaml.safe_load_all(text) if one["kind"] == "Role")
-            name = f"{role['metadata']['name']}-{workload.name}"
-            reference = {"apiGroup": "rbac.authorization.k8s.io", "kind": "Role", "name": name}
-            about = {"apiVersion": role["apiVersion"], "kind": "RoleBinding", "roleRef": reference}
-            for one in (role, {**about, "subjects": [{"kind": "User", "name": OPERATOR}]}):
-                self.cluster.apply(*({**one, "metadata": {"name": name, "namespace": place}} for place in places))
+        grant_documented_role(workload, "## Kubernetes", workload.namespace)
+        grant_documented_role(workload, "### Into the cluster", *namespaces)
+
+
+def grant_documented_role(workload: Workload, heading: str, *namespaces: str) -> None:
+    """Give OPERATOR the Role that the manual has under the `heading`, in each of the `namespaces`."""
+    text = re.search(rf"{heading}\n.*?```yaml\n(.*?)```", PAGE, re.DOTALL)[1].replace("orders", workload.name)
+    role = next(one for one in yaml.safe_load_all(text) if one["kind"] == "Role")
+    name = f"{role['metadata']['name']}-{workload.name}"
+    reference = {"apiGroup": "rbac.authorization.k8s.io", "kind": "Role", "name": name}
+    about = {"apiVersion": role["apiVersion"], "kind": "RoleBinding", "roleRef": reference}
+    for one in (role, {**about, "subjects": [{"kind": "User", "name": OPERATOR}]}):
+        workload.cluster.apply(*({**one, "metadata": {"name": name, "namespace": place}} for place in namespaces))
 
 
 class CassandraInPods(Cassandra):

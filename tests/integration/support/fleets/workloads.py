@@ -41,7 +41,7 @@ echo "$*" >>{calls}
 GOGC=800 {kubectl} "$@"
 status=$?
 if [ -n "$LAB_HOLD_WRITES" ]; then
-    case " $* " in *" patch "*|*" create "*|*" delete "*)
+    case " $* " in *" --dry-run=server "*) ;; *" patch "*|*" create "*|*" delete "*)
         echo "$*" >"$LAB_RUN/.$$" && mv "$LAB_RUN/.$$" "$LAB_RUN/$$.written"
         while [ -e "$LAB_RUN/$$.written" ]; do sleep 0.05; done
     esac

@@ -1,0 +1,175 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a cluster's quotas and admission rules say is known before the stop, by server-side dry runs."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import http.server
+import json
+import ssl
+import threading
+from collections.abc import Iterator
+
+import pytest
+
+from lab.kubernetes.cluster import OPERATOR, until
+from lab.kubernetes.machine import ADDRESS
+from lab.kubernetes.shape import STATEFUL_SET, Quota, Shape
+from support.fleets.cluster_only import grant_documented_role
+from support.fleets.fleet import ACTIVE, seconds_by
+from support.fleets.workloads import cluster, lab, workloads
+
+__all__ = ["cluster", "lab"]
+
+pytestmark = pytest.mark.long("kubernetes")
+
+ENFORCE = "pod-security.kubernetes.io/enforce"
+ALONE = Shape(replicas=1, quota=Quota())
+"""It has a namespace of its own, whose quota has room for no further pod."""
+AS_OPERATOR = {"atlasdb_kubernetes_context": OPERATOR}
+
+
+def _enforce_baseline(workload) -> None:
+    """The lab's pods mount folders of their machine, which this standard forbids."""
+    workload.kubectl("label", "namespace", workload.namespace, f"{ENFORCE}=baseline")
+
+
+def _quota(**spec):
+    def make(workload) -> None:
+        workload.cluster.apply(workload.object("v1", "ResourceQuota", "further", spec=spec))
+        until(lambda: workload.get("resourcequota/further")["status"].get("used"), workload.described)
+
+    return make
+
+
+def _named(workload) -> dict:
+    return {"apiVersion": "admissionregistration.k8s.io/v1", "metadata": {"name": workload.name}}
+
+
+def _matching(operation: str, resource: str) -> dict:
+    return {"apiGroups": ["*"], "apiVersions": ["*"], "operations": [operation], "resources": [resource]}
+
+
+def _namespace_of(workload) -> dict:
+    return {"matchLabels": {"kubernetes.io/metadata.name": workload.namespace}}
+
+
+def _rule(operation: str, resource: str, expression: str):
+    def make(workload) -> None:
+        matched = {"resourceRules": [_matching(operation, resource)], "namespaceSelector": _namespace_of(workload)}
+        policy = {"matchConstraints": matched, "validations": [{"expression": expression}]}
+        binding = {"policyName": workload.name, "validationActions": ["Deny"]}
+        workload.cluster.apply(
+            {**_named(workload), "kind": "ValidatingAdmissionPolicy", "spec": policy},
+            {**_named(workload), "kind": "ValidatingAdmissionPolicyBinding", "spec": binding},
+        )
+
+    return make
+
+
+class KeepsRolling(http.server.BaseHTTPRequestHandler):
+    """A mutating webhook that lets no Deployment have the strategy Recreate."""
+
+    def do_POST(self) -> None:
+        review = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        patch = json.dumps([{"op": "replace", "path": "/spec/strategy/type", "value": "RollingUpdate"}])
+        response = {"allowed": True, "patchType": "JSONPatch", "patch": base64.b64encode(patch.encode()).decode()}
+        review["response"] = {**response, "uid": review.pop("request")["uid"]}
+        self.send_response(200)
+        self.send_header("Content-Type", "application/json")
+        self.end_headers()
+        self.wfile.write(json.dumps(review).encode())
+
+
+@contextlib.contextmanager
+def _kept_rolling(workload) -> Iterator[None]:
+    folder, tls = workload.cluster.folder, ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(folder / "server.pem", folder / "server.key")
+    with http.server.ThreadingHTTPServer((ADDRESS, 0), KeepsRolling) as server:
+        server.socket = tls.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        authority = base64.b64encode((folder / "ca.pem").read_bytes()).decode()
+        webhook = {
+            "name": "rolling.lab.invalid", "sideEffects": "None", "admissionReviewVersions": ["v1"],
+            "clientConfig": {"url": f"https://{ADDRESS}:{server.server_port}", "caBundle": authority},
+            "rules": [_matching("UPDATE", "deployments")], "namespaceSelector": _namespace_of(workload),
+        }  # fmt: skip
+        workload.cluster.apply({**_named(workload), "kind": "MutatingWebhookConfiguration", "webhooks": [webhook]})
+        try:
+            yield
+        finally:
+            server.shutdown()
+
+
+REJECTED = {
+    "no scaling to 0": (_rule("UPDATE", "deployments", "object.spec.replicas > 0"), {}, "patch deployment/"),
+    "no TimeLock": (
+        _rule("UPDATE", "configmaps", "!object.data['install.yml'].contains('timelockRuntime')"), {}, "patch configmap/"
+    ),
+    "no deletion": (_rule("DELETE", "replicasets", "false"), AS_OPERATOR, "delete replicaset/"),
+    "no such pod": (_rule("CREATE", "pods", "has(object.metadata.labels.team)"), {}, "ValidatingAdmissionPolicy"),
+    "Pod Security": (_enforce_baseline, {}, "violates PodSecurity"),
+    "Pod Security, with the Role": (_enforce_baseline, AS_OPERATOR, "violates PodSecurity"),
+    "no pod with a deadline": (_quota(hard={"pods": 0}, scopes=["Terminating"]), AS_OPERATOR, "quota: further"),
+    "a lowered quota": (_quota(hard={"requests.memory": "8Mi"}), {}, "further"),
+    "no Secret": (_quota(hard={"secrets": 0}), {}, "create secret/"),
+    "a webhook": (lambda _workload: None, {}, "undoes spec.strategy.type"),
+}  # fmt: skip
+"""What the administrator has done since the pod began, the workload's variables, and words of the refusal."""
+
+
+@pytest.mark.refuses("workload-denied")
+def test_the_plan_refuses_each_write_and_pod_that_the_cluster_would_reject_and_nothing_else(cluster, lab, tmp_path):
+    ordered = Shape(STATEFUL_SET, quota=Quota())
+    with workloads(cluster, lab, tmp_path, *[ALONE] * (len(REJECTED) + 1), ordered, start=False) as services:
+        *refused, with_the_role, with_an_owner_rule = services.workloads
+        services.load(0)
+        for workload in services.workloads:
+            workload.start()
+        for workload in services.workloads:
+            workload.wait_healthy()
+        _rule("CREATE", "pods", "has(object.metadata.ownerReferences)")(with_an_owner_rule)
+        services.own[with_the_role] = AS_OPERATOR
+        for workload, (make, variables, _words) in zip(refused, REJECTED.values(), strict=True):
+            make(workload)
+            services.own[workload] = variables
+        for workload, variables in services.own.items():
+            if variables == AS_OPERATOR:
+                grant_documented_role(workload, "## Kubernetes", workload.namespace)
+        services.write()
+        logins = ":".join(cluster.environment(user)["KUBECONFIG"] for user in (services.user, OPERATOR))
+
+        with _kept_rolling(refused[-1]):
+            run = services.refused(KUBECONFIG=logins)
+
+        for workload, (name, (_make, _variables, words)) in zip(refused, REJECTED.items(), strict=True):
+            reasons = [reason for reason in run.reasons if reason.startswith(f"{workload.name}: ")]
+            assert reasons and all("workload-denied" in one and words in one for one in reasons), (name, run.reasons)
+        assert {reason.partition(":")[0] for reason in run.reasons} == {workload.name for workload in refused}
+        warned = [line for line in run.said() if "may not create pods" in line]
+        assert warned and all(with_the_role.name in line for line in warned), run.tail
+        told = services.told()
+        assert [service.name for service in services.services if service.settings.password in told] == []
+
+
+def test_a_rule_that_comes_in_the_outage_leaves_the_seen_ends_proved_for_the_rollback(cluster, lab, tmp_path):
+    with workloads(cluster, lab, tmp_path, ALONE) as services:
+        (workload,), rejecting = services.workloads, tmp_path / "rejecting"
+        services.set(atlasdb_start_timeout=seconds_by(rejecting, 600, 5))
+
+        with services.paused("end-stop") as run:
+            _enforce_baseline(workload)
+            rejecting.touch()
+
+        assert "proof-missing" not in run.output and "violates PodSecurity" in run.output, run.tail
+        assert not run.ok and services.store(workload)[0] == ACTIVE, run.tail
+
+        workload.kubectl("label", "namespace", workload.namespace, f"{ENFORCE}-")
+        rejecting.unlink()
+        typed = services.type(run.commands[0])
+
+        assert typed.ok, typed.tail
+        services.assert_as_before()
