@@ -158,7 +158,7 @@ class _Copy(Workload):
         settings = real.settings._replace(watch_seconds=0, accept_unproven="a dry run")
         super().__init__(settings, self.run, True, _refuse_kubectl)
         self.kubectl = cast(Kubectl, _Memory(real, writes))
-        self._waits = 0
+        self.templates, self._waits = real.templates, 0
 
     def read_later(self) -> None:
         self._waits += 1
