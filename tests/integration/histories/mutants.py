@@ -72,7 +72,7 @@ def _search_with_others(stand_ins, job):
                 return f"found after {seed + 1:5}  {name}, with {' and '.join(others)} out too: {finding.kind}"
             further = sorted(now.decided & stand_ins - seen.decided - {name, *others})
             others += further
-    return f"harmless in {len(histories):5}  {name}" if histories else f"not reached        {name}"
+    return f"no fault in {len(histories):5}  {name}" if histories else f"not reached        {name}"
 
 
 def _search_guards(names, seeds, tries):

@@ -18,7 +18,6 @@ from typing import NamedTuple
 from support.of_the_tests.without_guards import module_of, rewritten
 
 
-
 class Seen(NamedTuple):
     """The names of the guards that have ``decided``, and of those that have ``run``."""
 

@@ -47,7 +47,8 @@ def put_back(caller: Coordinator, given: Given) -> Decision:
     if given.known.direction == MIGRATE and given.lock:
         try:
             store = timestamp_info(caller, kvs=given.known.kvs)
-            if record_in(store).get("fenced_service") or check_second_service(caller, given, store):
+            is_one_fenced = store["state"] == ACTIVE and record_in(store).get("fenced_service")
+            if is_one_fenced or check_second_service(caller, given, store):
                 return Decision(way=HAS_SECOND_SERVICE)
             if given.failure.step == "invalidate" and given.failure.fate_unknown and store["state"] == ACTIVE:
                 raised = _raise_bound(caller, given)
