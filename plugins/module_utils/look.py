@@ -298,6 +298,7 @@ class ReplacedFile(TypedDict):
     serving: int  # How many of them are ready.
     later: list[str]  # The others, which have the present file.
     command: str  # What puts the run's file back, and deletes the later pods.
+    costs_outage: bool  # Whether it ends the earlier pod first, lest two embedded ones run at once.
 
 
 class Sibling(TypedDict):

@@ -12,12 +12,15 @@ from __future__ import annotations
 import shlex
 
 from ..look import ReplacedFile
+from ..node.files.switching import SWITCHED
 from ..refusal import Refusal
 from .mounts import Key, mounts
 from .notes import Switch
 from .pods import Pod, seconds_of
 from .workload import Workload
 from .writers import writer_of
+
+_RECREATE = '--patch={"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'
 
 
 def describe_replacement(workload: Workload) -> ReplacedFile | None:
@@ -31,11 +34,14 @@ def describe_replacement(workload: Workload) -> ReplacedFile | None:
     pods = [pod for pod in workload.live_pods if not pod.is_deleted]
     earlier = [pod for pod in pods if _is_earlier(workload, pod, since)]
     later = [pod.name for pod in pods if pod not in earlier]
+    # In a stalled rollout the later pod would come up with the embedded file, beside the earlier one.
+    ended_first = [pod.name for pod in earlier] if later and _may_add_embedded_pod(workload, switch) else []
     return {
         "earlier": [pod.name for pod in earlier],
         "serving": sum(pod.is_ready for pod in earlier),
         "later": later,
-        "command": _make_command(workload, switch, later),
+        "command": _make_command(workload, switch, ended_first, later),
+        "costs_outage": bool(ended_first),
     }
 
 
@@ -100,9 +106,18 @@ def _find_write_time(workload: Workload, key: Key) -> float | None:
     return min((seconds_of(owner["time"]) for owner in owners if owner.get("time")), default=None)
 
 
-def _make_command(workload: Workload, switch: Switch, later: list[str]) -> str:
+def _may_add_embedded_pod(workload: Workload, switch: Switch) -> bool:
+    """Return whether a rollout could start a second embedded pod, once the files of the ``switch`` are back."""
+    return switch.how != SWITCHED and workload.can_surge
+
+
+def _make_command(workload: Workload, switch: Switch, ended_first: list[str], later: list[str]) -> str:
     """Return a command that copies the files of the ``switch`` from the notes, and deletes the ``later`` pods."""
     kubectl, commands = shlex.join(workload.kubectl.command), []
+    if _may_add_embedded_pod(workload, switch):
+        commands.append(f"{kubectl} patch {workload.name} {shlex.quote(_RECREATE)}")
+    if ended_first:
+        commands.append(f"{kubectl} delete {' '.join(ended_first)} --wait --ignore-not-found")
     for key, now, given in reversed(list(zip(workload.keys, workload.files, switch.new))):
         if now != given:
             field, is_encoded = key.find_field(workload.objects[key.source])

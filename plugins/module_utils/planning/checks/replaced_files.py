@@ -57,7 +57,9 @@ def advise_by_pods(service: Service, refusals: list[Refusal]) -> list[Refusal]:
         return refusals
     pods = " ".join(_describe_pods(node, *sides) for node in wrong)
     commands = " && ".join(replaced["command"] for node in wrong if (replaced := node.workload["replaced"]))
-    do = f"{_PATCH_THE_CHART} To put the right file back now, and end only the wrong pods, type: {commands}"
+    costs_outage = any(replaced.get("costs_outage") for node in wrong if (replaced := node.workload["replaced"]))
+    how = "with an outage, lest two embedded pods run" if costs_outage else "and end only the wrong pods"
+    do = f"{_PATCH_THE_CHART} To put the right file back now, {how}, type: {commands}"
     return [Refusal(one.code, f"{one.found} {pods}", do) if one.code in _OF_A_FILE else one for one in refusals]
 
 

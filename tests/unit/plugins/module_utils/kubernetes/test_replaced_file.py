@@ -7,6 +7,8 @@
 from __future__ import annotations
 
 import itertools
+import json
+import shlex
 import time
 
 import pytest
@@ -113,3 +115,38 @@ def test_who_writes_the_old_file_once_more_is_named_and_no_pod_on_timelock_is_st
     refusal = run.start(looked_at=looked_at)
     assert refusal["code"] == "config-rewritten" and "deployer" in refusal["found"]
     assert Run(3).info()["workload"]["replaced"]["earlier"] == ["pod/orders-3", "pod/orders-4"]
+
+
+def type_command(cluster, command):
+    for _kubectl, verb, name, *options in map(shlex.split, command.split(" && ")):
+        if verb == "get":
+            cluster.write_file(OLD)
+        elif verb == "patch":
+            cluster.patch(cluster.workload, json.loads(options[0].removeprefix("--patch=")))
+        else:
+            cluster.delete([name])
+            while name in cluster.objects:
+                cluster.sleep(1)
+
+
+@pytest.mark.parametrize("has_rollout", [True, False])
+def test_the_command_for_an_undone_rollback_starts_no_second_embedded_pod(monkeypatch, has_rollout):
+    cluster = Dated(1).stand_in(monkeypatch)
+    Run(1).migrate()
+    back = Run(2)
+    back.stage(OLD, embedded=True, from_timelock=True), back.stop(), back.start()
+    cluster.sleep(10)
+    cluster.start_seconds, cluster.end_seconds = 60, 20
+    cluster.deploy(NEW, replicas=1, replace=True)
+    if has_rollout:
+        cluster.restart()
+    cluster.sleep(10)
+    replaced = Run(3).info()["workload"]["replaced"]
+
+    type_command(cluster, replaced["command"])
+    if not has_rollout:
+        cluster.restart()  # as Reloader answers the file
+    cluster.sleep(100)
+
+    assert cluster.most_embedded == 1 and [pod["read"] for pod in cluster.pods] == [OLD]
+    assert replaced["costs_outage"] == has_rollout
