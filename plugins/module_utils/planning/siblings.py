@@ -24,6 +24,10 @@ _LIST_IT = (
 _ALL_OR_NONE = "Give both the same install and runtime files, or each its own, and deploy that."
 _AGREE = "Set what makes the new file, such as timelock_client_ssl, once for the service's group."
 _GIVE_IT_LEADERS = "Give the file a leader block, or take all but one of them out of the cluster and the inventory."
+_KEEP_ONE = (
+    "Take all but {name} out of the cluster and the inventory, and name them in timelock_confirmed_down: see 'Back to"
+    " embedded timestamps' in the runbook."
+)
 
 
 def plan_course(service: Service, course_of: Callable[[Service], Course]) -> tuple[Service, Course]:
@@ -59,11 +63,11 @@ def check_siblings(service: Service, course: Course) -> Findings:
     """Refuse to write a file that another workload mounts, unless that is a node which the run can move along."""
     written = (*course.stop, *course.in_place)
     nodes = [node for node in service.read if node.workload and (node.name in written or node.mode == HELD)]
-    found = [refusal for node in nodes if course.todo in MOVES for refusal in _refuse_sharing(service, node)]
+    found = [refusal for node in nodes if course.todo in MOVES for refusal in _refuse_sharing(service, course, node)]
     return list({refusal.found: refusal for refusal in found}.values())
 
 
-def _refuse_sharing(service: Service, node: Node) -> Iterator[Refusal]:
+def _refuse_sharing(service: Service, course: Course, node: Node) -> Iterator[Refusal]:
     others = _mounting(service, node)
     if strangers := sorted({*node.workload.get("shared_with", ())} - {other.workload["name"] for other in others}):
         found = f"{node.name}: its file is also mounted by {', '.join(strangers)}, which was not read as a node of"
@@ -80,6 +84,10 @@ def _refuse_sharing(service: Service, node: Node) -> Iterator[Refusal]:
     if len(group) > 1 and node.mode == "embedded" and not (service.invalidated or service.record.unfinished):
         found = f"{_name_all(group)} have one file, and no leader block: each issues timestamps of its own."
         yield Refusal("workload-unsupported", found, _GIVE_IT_LEADERS)
+    # The rollback counts on a node without a former file to stay held. One that shares its file starts with the others.
+    if node.name in service.leaderless and any(other.name in course.left_out for other in group[1:]):
+        found = f"{_name_all(group)} would get one embedded file, which has no leader block."
+        yield Refusal("reverse-multi-node", found, _KEEP_ONE.format(name=node.name))
 
 
 def _spare_serving_pods(service: Service, course: Course) -> Course:

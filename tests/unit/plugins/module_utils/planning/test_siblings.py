@@ -129,3 +129,9 @@ def test_the_file_from_before_a_rename_gets_a_command_that_spares_the_right_pods
     said = "\n".join(fleet_status(found)["lines"])
     assert "On the namespace shop, since before that file came: pod/a." in said
     assert "type: kubectl mend" in said and "Stop it now" not in said
+
+
+def test_a_rollback_without_a_leader_block_does_not_count_on_one_of_a_file_to_stay_held():
+    first = workload(1, "timelock", config={"leaderless": True, "leaders_back": None})
+    joined = workload(2, "timelock", config={"former": False, "leaders_back": None})
+    assert codes(planned([first, joined], ENDED, direction="reverse")) == ["reverse-multi-node"]
