@@ -9,7 +9,7 @@ from __future__ import annotations
 from ...refusal import Refusal
 from ..course import MIGRATE, Course
 from ..facts import Service
-from ..nodes import EMBEDDED_MODES, TIMELOCK, Node
+from ..nodes import TIMELOCK, Node
 from .closed_store import refuses_timelock_starts
 from .first_start import has_ended
 
@@ -23,7 +23,7 @@ def has_old_file_back(service: Service, node: Node) -> bool:
     A run has seen the end of every pod from before the invalidation, and the store has given no block since.
     """
     is_migrated = service.invalidated and has_ended(service) and service.record.began in (None, MIGRATE)
-    return is_migrated and node.mode in EMBEDDED_MODES and bool(node.workload.get("replaced"))
+    return is_migrated and node.was_switched_back and bool(node.workload.get("replaced"))
 
 
 def find_old_files(service: Service) -> list[Refusal]:

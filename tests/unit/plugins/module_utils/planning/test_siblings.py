@@ -20,6 +20,7 @@ def workload(number, mode="leader", is_shared=True, files=("o:install", None), c
     look = fleets.look(number, mode)
     look["config"].update({"own_digest": "one", **(config or {})})
     look["probe"].update(same_file=files[0], same_runtime_file=files[1])
+    look["probe"]["switched"] = {"how": "switched", "run_id": "earlier"} if facts.get("replaced") else None
     look["probe"]["process"]["pids"] = [{"pid": "pod/a", "start": "a"}]
     look["probe"]["workload"] = {
         "name": NAMES[number], "uid": number, "replicas": 1, "ready": 1, "addresses": [[f"10.0.0.{number}"]],
@@ -110,17 +111,21 @@ def test_the_status_names_the_side_of_each_pod_and_the_command_stops_none():
 
 
 @pytest.mark.parametrize(
-    ("replaced", "record", "alarm"),
+    ("replaced", "record", "alarms"),
     [
-        ({**REPLACED, "serving": 0}, ENDED, "config-drifted"),
-        (None, ENDED, "node-on-old-service"),
-        (REPLACED, {**ENDED, "numbers": {"bound": "1000000", "fresh": "1000009"}}, "node-on-old-service"),
+        ({**REPLACED, "serving": 0}, ENDED, ["config-drifted"]),
+        (None, ENDED, ["node-on-old-service"]),
+        (
+            REPLACED,
+            {**ENDED, "numbers": {"bound": "1000000", "fresh": "1000009"}},
+            ["node-on-old-service", "config-drifted"],
+        ),
     ],
     ids=["no pod serves", "nothing tells", "the store has given blocks since"],
 )
-def test_the_workload_is_stopped_unless_a_pod_is_known_to_serve_on_timelock(replaced, record, alarm):
+def test_the_workload_is_stopped_unless_a_pod_is_known_to_serve_on_timelock(replaced, record, alarms):
     service = planned([workload(1, is_shared=False, replaced=replaced)], record)
-    assert (service["nodes_to_stop"], [one["code"] for one in service["drifted"]]) == (["orders-1"], [alarm])
+    assert (service["nodes_to_stop"], [one["code"] for one in service["drifted"]]) == (["orders-1"], alarms)
 
 
 def test_the_file_from_before_a_rename_gets_a_command_that_spares_the_right_pods():
@@ -135,3 +140,11 @@ def test_a_rollback_without_a_leader_block_does_not_count_on_one_of_a_file_to_st
     first = workload(1, "timelock", config={"leaderless": True, "leaders_back": None})
     joined = workload(2, "timelock", config={"former": False, "leaders_back": None})
     assert codes(planned([first, joined], ENDED, direction="reverse")) == ["reverse-multi-node"]
+
+
+@pytest.mark.parametrize("how", ["put back", "reversed"])
+def test_a_pod_that_no_run_has_brought_to_timelock_is_not_taken_to_be_there(how):
+    node = workload(1, is_shared=False, replaced=REPLACED)
+    node["look"]["probe"]["switched"] = {"how": how}
+    service = planned([node], ENDED)
+    assert (service["in_place"], [one["code"] for one in service["drifted"]]) == ([], ["node-on-old-service"])
