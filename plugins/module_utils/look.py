@@ -31,11 +31,12 @@ class Fault(TypedDict, total=False):
     do: str  # What to do, if that is not the usual advice of the code.
 
 
-class Objection(Remedy):
+class Objection(Remedy, total=False):
     """What speaks against a stop and a start. [0.3.0]"""
 
     code: str  # That of a Refusal.
     is_grave: bool  # The plan refuses for a grave one, and notes any other.
+    is_of_dry_run: bool  # Whether it is the cluster's answer to a dry run of a stop and a start. [0.6.0]
 
 
 def fault_of(refusal: Refusal) -> Fault:

@@ -35,7 +35,10 @@ def check_admission(workload: Workload, change: Change) -> list[Objection]:
         of_writes = [objection_of(Refusal(refusal.code, found, refusal.do), is_grave=False)]
     else:
         of_writes = list(_check_writes(workload, writes))
-    return [*of_writes, *check_next_pod(workload)]
+    objections = [*of_writes, *check_next_pod(workload)]
+    for objection in objections:
+        objection["is_of_dry_run"] = True
+    return objections
 
 
 def _check_writes(workload: Workload, writes: Sequence[Write]) -> Iterator[Objection]:

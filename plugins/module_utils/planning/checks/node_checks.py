@@ -58,7 +58,9 @@ def _objected(node: Node, course: Course) -> list[Refusal]:
     """Refusals for what would go wrong when ``node`` is stopped and started."""
     if node.config and node.name not in (*course.stop, *course.in_place) and node.mode != HELD:
         return []
-    return [node.refusal(one) for one in node.probe.get("objections", []) if one["is_grave"]]
+    grave = [one for one in node.probe.get("objections", []) if one["is_grave"]]
+    # A workload that gets its file back in place is not stopped.
+    return [node.refusal(one) for one in grave if not (one.get("is_of_dry_run") and node.name in course.in_place)]
 
 
 def note_inventory_slips(nodes: Sequence[Node]) -> list[str]:

@@ -148,3 +148,14 @@ def test_a_pod_that_no_run_has_brought_to_timelock_is_not_taken_to_be_there(how)
     node["look"]["probe"]["switched"] = {"how": how}
     service = planned([node], ENDED)
     assert (service["in_place"], [one["code"] for one in service["drifted"]]) == ([], ["node-on-old-service"])
+
+
+@pytest.mark.parametrize(
+    ("serving", "is_of_dry_run", "found"),
+    [(1, True, []), (0, True, ["workload-denied"]), (1, False, ["workload-denied"])],
+)
+def test_a_dry_run_of_the_stop_refuses_no_run_that_stops_nothing(serving, is_of_dry_run, found):
+    node = workload(1, is_shared=False, replaced={**REPLACED, "serving": serving})
+    objection = {"code": "workload-denied", "found": "No.", "do": "", "is_grave": True, "is_of_dry_run": is_of_dry_run}
+    node["look"]["probe"]["objections"] = [objection]
+    assert codes(planned([node], ENDED)) == found
