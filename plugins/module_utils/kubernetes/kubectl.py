@@ -113,11 +113,16 @@ class Kubectl:
         return self._objects("create", "--filename=-", "--validate=false", "--dry-run=server", *_AS_JSON, given=new)[0]
 
     def dry_run(self, write: Write) -> Rejection | None:
-        """Have the API server admit the ``write`` without storing it. Return why it does not, or not as it is."""
+        """Have the API server admit the ``write`` without storing it. Return why it does not, or not as it is.
+
+        Raises Unsettled if the server was not reached.
+        """
         names = () if write.verb == "create" else write.names
         arguments = (write.verb, *names, *_WRITE_OPTIONS[write.verb], "--dry-run=server")
         call = f"kubectl {write.verb} {' '.join(write.names)}"
         answer = self._call(call, arguments, write.body, _SECONDS)
+        if answer.status and answer.words.startswith(("Unable to connect", "The connection to the server")):
+            raise _failure(call, answer.words, write.body)
         if answer.status:
             return Rejection(_failure(call, answer.words, write.body), answer.words)
         if write.verb != "patch":

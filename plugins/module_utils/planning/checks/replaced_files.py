@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from ...node.files.switching import SWITCHED
 from ...refusal import Refusal
 from ..course import MIGRATE, Course
 from ..facts import Service
@@ -46,7 +47,9 @@ def advise_by_pods(service: Service, refusals: list[Refusal]) -> list[Refusal]:
         return refusals
     namespace = service.record.document.get("namespace")
     wrong = [node for node in service.read if node.mode == TIMELOCK]
-    if service.live and refuses_timelock_starts(service):
+    # A workload that has missed the rollback has no embedded pods, and no embedded file to be put back.
+    has_missed_it = any(node.switched.get("how") == SWITCHED for node in wrong)
+    if service.live and refuses_timelock_starts(service) and not has_missed_it:
         sides = "Embedded", "With the file for TimeLock, and no timestamps"
     elif service.invalidated and has_ended(service):
         wrong = [node for node in wrong if node.namespace != namespace]

@@ -11,7 +11,12 @@ import json
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.kubectl import Kubectl, Write, name_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.kubectl import (
+    Kubectl,
+    Unsettled,
+    Write,
+    name_of,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.pods import HELD
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.on_kubernetes import DRY_RUN, on_kubernetes
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.kubernetes.cluster import (
@@ -174,3 +179,9 @@ def test_a_rule_is_named_with_all_its_lines_unless_those_may_quote_the_configura
     kubectl = Kubectl("", "", True, lambda *_call: SimpleNamespace(status=1, words=printed))
     plain, hidden = (kubectl.dry_run(Write("patch", ("a/b",), {key: {}})).refusal.found for key in ("spec", "data"))
     assert "no-gates: hunter22 end" in plain and "rules.example" in hidden and "hunter22" not in hidden
+
+
+def test_an_api_server_that_is_not_reached_has_rejected_nothing():
+    answer = SimpleNamespace(status=1, words="Unable to connect to the server: i/o timeout", output="")
+    with pytest.raises(Unsettled, match="node-unreachable"):
+        Kubectl("", "", True, lambda *_call: answer).dry_run(Write("delete", ("pod/a",)))
