@@ -85,11 +85,13 @@ class BecomeWatch:
         self.has_sent_password = self.has_succeeded = False
         self._become = become
         self._lines: list[str] = []
+        self._before_prompt: list[str] = []  # such as ssh's banner, which says nothing of the password
         become.check_password_prompt, become.check_success = self._check_prompt, self._check_success
 
     def _check_prompt(self, output: bytes) -> bool:
         is_prompt = bool(type(self._become).check_password_prompt(self._become, output))
-        self.has_sent_password |= is_prompt and has_password(self._become)
+        if is_prompt and has_password(self._become) and not self.has_sent_password:
+            self.has_sent_password, self._before_prompt, self._lines = True, self._lines, []
         return is_prompt
 
     def _check_success(self, output: bytes) -> bool:
@@ -102,13 +104,18 @@ class BecomeWatch:
         self.has_succeeded |= bool(type(self._become).check_success(self._become, text.encode(errors="replace")))
         lines = () if self.has_succeeded else map(str.strip, _COLOUR.sub("", text).splitlines()[-_KEPT_LINES:])
         for line in lines:
-            if line and not _OF_SSH.match(line):
+            if line and not _OF_SSH.match(line) and line not in self._before_prompt:
                 self._lines = [*(one for one in self._lines[-_KEPT_LINES:] if not line.startswith(one)), line]
 
     def find_known_failure(self, is_waiting: bool = False) -> BecomeFailure | None:
-        """Return the failure that the method's own words name. If it ``is_waiting``, they may end in a question."""
+        """Return the failure that the method's own words name.
+
+        A method that ``is_waiting`` without having got a password has refused nothing, so only a question counts then.
+        """
         unsent = _NO_PASSWORD if "become_pass" in self._become.option_definitions else _TAKES_NO_PASSWORD
-        if is_waiting and not self.has_sent_password and self._lines and _PROMPT.fullmatch(self._lines[-1]):
+        if is_waiting and not self.has_sent_password:
+            if not (self._lines and _PROMPT.fullmatch(self._lines[-1])):
+                return None
             return _OTHER_PROMPT if has_password(self._become) else unsent
         for pattern, failure in _BY_ITS_WORDS.items():
             if line := _find_last(pattern, self._lines):
