@@ -50,11 +50,13 @@ class Explanation(NamedTuple):
     def name_cause(self, symptom: Reason, port_holders: str = "") -> Reason:
         """Return the one cause to show, in a line. ``symptom`` is what the node lacks to count as serving.
 
-        A node whose health check is refused or cut short may be well, so its log does not explain that.
+        A node whose health check is refused or cut short may be well, so its log does not explain that. A full disk
+        explains a check that hangs.
         """
         if port_holders or symptom.kind == kinds.PORT_TAKEN:
             return Reason(kinds.PORT_TAKEN, _shorten(port_holders or f"{symptom.line}, which another process has"))
-        is_of_the_check = symptom.kind in (kinds.LOGIN_REFUSED, kinds.HEALTH_TIMEOUT)
+        is_full = bool(self.reason and self.reason.kind == kinds.DISK_FULL)
+        is_of_the_check = symptom.kind == kinds.LOGIN_REFUSED or (symptom.kind == kinds.HEALTH_TIMEOUT and not is_full)
         kind, line = symptom if is_of_the_check or not self.reason else self.reason
         is_unexplained = self.lacks_cause and not is_of_the_check and kind != kinds.DISK_FULL
         return Reason(kind, _shorten(line, _NO_CAUSE if is_unexplained else ""))

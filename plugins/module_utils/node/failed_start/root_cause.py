@@ -41,7 +41,7 @@ def find_root_cause(entry: list[str]) -> Reason:
     if refusal := _describe_refused_file(lines):
         return Reason(kinds.CONFIGURATION, refusal)
     of_the_jvm = next(filter(None, map(_OF_THE_JVM.search, lines)), None)
-    line = of_the_jvm[0] if of_the_jvm else _describe_root(lines) or _find_message(lines)
+    line = of_the_jvm[0] if of_the_jvm else _describe_root(_join_messages(lines)) or _find_message(lines)
     return Reason(next((kind for pattern, kind in _KINDS if pattern.search(line)), kinds.LOGGED_ERROR), line)
 
 
@@ -55,6 +55,18 @@ def _describe_refused_file(lines: list[str]) -> str:
         if (thrown := _THROWABLE.fullmatch(lines[at])) and not thrown["link"]:
             break  # a later start has failed of something else
     return ""
+
+
+def _join_messages(lines: list[str]) -> list[str]:
+    """Return the ``lines`` with each message that begins with a line break moved up beside its exception."""
+    joined = []
+    for line, following in zip(lines, [*lines[1:], ""]):
+        if line.endswith(":") and _THROWABLE.fullmatch(line[:-1]):
+            is_message = following and not _THROWABLE.fullmatch(following.rstrip(":"))
+            joined.append(f"{line} {following.strip()}" if is_message else line[:-1])
+        else:
+            joined.append(line)
+    return joined
 
 
 def _describe_root(lines: list[str]) -> str:

@@ -13,8 +13,13 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.masking import MASK, secrets_in, secrets_in_environment
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start import kernel_log
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.cause import excerpt, find_logged_cause
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.cause import (
+    Explanation,
+    excerpt,
+    find_logged_cause,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.entries import entries_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.kinds import Reason
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.hosts import (
     LISTENING,
     OWN,
@@ -211,3 +216,21 @@ def test_a_wrapper_that_is_older_than_a_start_may_take_has_restarted_its_service
     host.start(WRAPPER, "sh", start=ticks_at(time.time() - 60))
     host.start(OWN, has=(LISTENING,), parent=WRAPPER, start=ticks_at(time.time() - 2))
     assert [info.look(host.node(start_timeout=seconds), [], [])["restarts"] for seconds in (30, 300)] == [1, None]
+
+
+@pytest.mark.parametrize(("logged", "named"), [("disk-full", "disk-full"), ("logged-error", "health-timeout")])
+def test_only_a_full_disk_explains_a_health_check_that_hangs(logged, named):
+    told = Explanation(Reason(logged, "what was found"), "")
+    assert told.name_cause(Reason("health-timeout", "no answer within 5 s")).kind == named
+
+
+@pytest.mark.parametrize(
+    ("trace", "cause"),
+    [
+        ("! a.RootError: \n! no key\n! at a.B.c(B.java:1)\n! Causing: a.Error: failed", "a.RootError: no key"),
+        ("a.Error: failed\nCaused by: a.RootError: \nno key\n\tat a.B.c(B.java:1)", "a.RootError: no key"),
+        ("! a.RootError: \n! at a.B.c(B.java:1)\n! Causing: a.Error: failed", "a.RootError (failed)"),
+    ],
+)
+def test_the_root_is_named_also_if_the_first_line_of_its_message_is_empty(trace, cause):
+    assert cause_in(trace, False) == cause
