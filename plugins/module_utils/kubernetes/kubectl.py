@@ -90,7 +90,7 @@ class Kubectl:
         return self._objects("get", kinds, *selectors, "--output=json")
 
     def log(self, pod: str, container: str, *options: str) -> str:
-        return self._run("logs", pod, f"--container={container}", "--tail=200", "--limit-bytes=200000", *options)
+        return self._run("logs", pod, f"--container={container}", "--tail=600", "--limit-bytes=600000", *options)
 
     def read_file(self, pod: str, container: str, path: str) -> str:
         """Return the text of a file in a container that runs."""

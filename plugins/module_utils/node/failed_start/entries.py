@@ -14,6 +14,7 @@ import contextlib
 import json
 import re
 import time
+from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import datetime, timezone
 from typing import Any
@@ -27,6 +28,11 @@ _LEVELS = {
 _LEVEL = re.compile(rf"(?:\W*|(?:\S+ +\| |\[[^\]]*\] *)+|.{{0,60}}?\d\d:\d\d:\d\d.{{0,120}}?)\b({'|'.join(_LEVELS)})\b")
 _TIME = re.compile(r".{0,80}?(?:(\d{4}-\d\d-\d\d)[T ])?(?<![\d:])(\d\d:\d\d:\d\d)(?:[.,](\d+))?(Z|[+-]\d\d:?\d\d)?")
 _COLOUR = re.compile(r"\x1b\[[0-9;]*m")
+_OF_A_COLLECTOR = re.compile(
+    r"[a-z][\w.-]* +\| |@[0-9a-f]{24} |\d{4}-\d\d-\d\d_\S+ |\d{4}-\S+ std(?:out|err) [FP] "
+    r"|(?:[A-Z][a-z]{2} [ \d]\d [\d:]{8}|\d{4}-\d\d-\d\dT\S+) \S+ [\w.@-]+\[\d+\]: "
+)
+"""What Docker Compose, multilog, svlogd, a container runtime and syslog put before each line."""
 _GOES_ON = re.compile(r"\s|!|Caused by")
 _OF_A_PLAIN_TRACE = re.compile(r"\t|Caused by")
 _THROWN = re.compile(r"(?!java\.lang\.OutOfMemoryError)(\w+\.)+[\w$]*(Exception|Error|Throwable)(:|$)")
@@ -91,12 +97,21 @@ def entries_of(text: str, written_at: float | None = None) -> list[Entry]:
     return [Entry(one.level, at, one.lines, one.status) for one, at in zip(drafts, times)]
 
 
+def _read_lines(text: str) -> Iterator[tuple[str, _Stamp | None]]:
+    """Yield each line that is not blank, as the service has written it, and the time that a collector has given it."""
+    for line in _COLOUR.sub("", text).splitlines():
+        prefix = _OF_A_COLLECTOR.match(line)
+        own = line[prefix.end() :].replace("#011", "\t") if prefix else line  # as rsyslog writes a tab
+        if own.strip():
+            yield own, prefix and _stamp(prefix[0])
+
+
 def _split(text: str) -> list[_Draft]:
     """Group the lines. Other threads write requests and entries, also into the middle of a trace that is printed."""
     drafts: list[_Draft] = []
     last = printed = None  # the last entry that is no request, and the last one without a level
     in_key = False
-    for number, line in enumerate(filter(str.strip, _COLOUR.sub("", text).splitlines())):
+    for number, (line, collected_at) in enumerate(_read_lines(text)):
         record = _record(line)
         if status := _read_status(line, record):
             drafts.append(_Draft(number, INFO, None, [line], status))
@@ -113,7 +128,7 @@ def _split(text: str) -> list[_Draft]:
                 owner.end = number
             else:
                 has_plain_traces = bool(level and stamp and not _DROPWIZARD.match(line))
-                drafts.append(last := _Draft(number, level, stamp, [line], None, has_plain_traces))
+                drafts.append(last := _Draft(number, level, collected_at or stamp, [line], None, has_plain_traces))
                 printed = printed if level else last
             in_key = "-----END" not in line and (in_key or "-----BEGIN" in line)
     return drafts

@@ -21,7 +21,7 @@ from .interface import LOGGED, Manager, Slip, State
 _PROGRAM = re.compile(r"(?!all$|-)([^\s:*]+:)?[^\s:*]+")
 _STATUS = re.compile(r"(?m)^\S+ +(STOPPED|STARTING|RUNNING|BACKOFF|STOPPING|EXITED|FATAL)\b *(?:pid (\d+))?")
 _COMING = ("STARTING", "BACKOFF")
-_LOG_BYTES = 8000
+_LOG_BYTES = 64000
 _STREAMS = {"stdout": LOGGED, "stderr": "Its standard error ends with"}
 _NAME_IT = "Set atlasdb_service_unit to one name that supervisorctl status shows: PROGRAM, or GROUP:PROGRAM."
 _REACH_IT = "Start supervisord, or say how it is reached, as in atlasdb_manager_command: supervisorctl -c FILE."

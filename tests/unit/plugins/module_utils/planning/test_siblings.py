@@ -165,6 +165,7 @@ def test_a_dry_run_of_the_stop_refuses_no_run_that_stops_nothing(serving, is_of_
 def test_only_the_pods_of_a_workload_that_was_rolled_back_are_called_embedded(how, is_spared):
     node = workload(1, "timelock", is_shared=False, replaced=REPLACED)
     node["look"]["probe"]["switched"]["how"] = how
+    node["look"]["probe"]["process"].update(older_than_file=True, sockets=[])
     store = fleets.store(guarded=True, record=fleets.record(nodes=["orders-1"], outcome="reversed", **ENDED))
     found = plan_fleet([node], {"orders": store}, fleets.TIMELOCK, fleets.settings(playing=["orders-1"]))
     assert ("Embedded, since before that file came: pod/a" in "\n".join(fleet_status(found)["lines"])) is is_spared

@@ -83,6 +83,15 @@ def test_each_failure_is_named_by_its_root_cause_or_its_key(name):
     assert list_wrong(logs, {**ONLY_PRINTED, **LOGGED}) == {}
 
 
+@pytest.mark.parametrize(
+    ("layout", "prefix"),
+    [("text", "Dec 13 10:00:00 app java[812]: "), ("json", "orders-1  | "), ("logback", "@400000006579a1b20c3d4e5f ")],
+)
+def test_what_a_collector_puts_before_each_line_changes_nothing(layout, prefix):
+    logs = {failure: re.sub(r"(?m)^", prefix, text) for failure, text in read_logs(f"4.0.16-{layout}").items()}
+    assert list_wrong(logs, {**ONLY_PRINTED, **LOGGED}) == {}
+
+
 @EVERY_LOG
 def test_the_cause_is_the_same_where_only_the_log_is_read_or_only_standard_error(name):
     assert list_wrong(read_logs(name, ("out",)), LOGGED) == {}
