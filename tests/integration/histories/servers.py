@@ -79,7 +79,8 @@ class Store(interface.Store):
     def _admit(self, guard):
         """Apply the product's rule for the lock, and raise Violation if that admits a run which has lost it."""
         lock.require_guard(self.record(), guard)
-        if guard.run_id != self._world.last_to_lock:
+        # A plan's note of a TimeLock that is behind has no lock.
+        if guard and guard.run_id != self._world.last_to_lock:
             raise Violation("a run that has lost its lock changes the store")
 
     def _change(self, guard, state, number):
