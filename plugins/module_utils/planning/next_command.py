@@ -83,7 +83,8 @@ def next_command(service: Service, plan: ServicePlan, found: Sequence[Refusal | 
     waits_for_node = bool(refusals) and all(refusal["code"] in _OF_ONE_NODE for refusal in refusals)
     starts_no_more = waits_for_node or (not refusals and (wanted.choice.puts_back or wanted.choice.rehearsal))
     left = _left_stopped(service) if starts_no_more else []
-    by_hand = [node.name for node in left if refusals or not node.is_put_back_to_run]
+    # If one of them needs a start by hand, all get one: its start may fail, and must keep no other down.
+    by_hand = [node.name for node in left] if refusals or not all(node.is_put_back_to_run for node in left) else []
     if (stopped := _only_stopped(service, refusals) or by_hand) and not service.has_rival_nodes:
         return Next(start=stopped)
     others = _fallbacks(service, wanted, is_stuck=bool(refusals) or service.is_down)

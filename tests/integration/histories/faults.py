@@ -268,8 +268,8 @@ def repair(_world, host, _run):
     host.defect, host.has_full_disk = None, False
 
 
-def _build(world, name, number, content):
-    host = Host(name, number)
+def _build(world, name, number, content, is_confirmed_down=False):
+    host = Host(name, number, is_confirmed_down=is_confirmed_down)
     world.hosts.append(host)
     world.hosts.sort(key=lambda one: one.number)
     deploy(world, host, content, None)
@@ -292,13 +292,13 @@ def _has_seat(world, host, _run):
 def rebuild(world, host, _run):
     content = right_file(world, host)
     destroy(world, host, None)
-    _build(world, host.name, host.number, content)
+    _build(world, host.name, host.number, content, host.is_confirmed_down)
 
 
 @fault("the host of {} is rebuilt from the old image", 2, BETWEEN, _has_seat)
 def reimage(world, host, _run):
     destroy(world, host, None)
-    _build(world, host.name, host.number, world.embedded_file(host))
+    _build(world, host.name, host.number, world.embedded_file(host), host.is_confirmed_down)
 
 
 @fault("the host of {} is replaced by one with another name, from the old image", 3, BETWEEN, _has_seat)

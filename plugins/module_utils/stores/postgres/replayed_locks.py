@@ -59,9 +59,10 @@ def findings(cursor: Cursor, place: Place, name: str) -> list[Finding]:
         )
     elif standbys.any_synchronous:
         found += " Only sessions with synchronous_commit = remote_apply wait for that, and the run's do not."
-    do = "Choose a time without such a reader."
-    for statement in postgres_publications.before_update(cursor, place.oid):
-        do += f" A run takes the same lock for {statement}, in step 1 if the bound is live."
+    do = "Choose a time without such a reader." + "".join(
+        f" A run takes the same lock for {statement}, in step 1 if the bound is live."
+        for statement in postgres_publications.before_update(cursor, place.oid)
+    )
     return [Finding(BOUND_CHANGE, found, do)]
 
 
