@@ -264,6 +264,21 @@ LEFT_NODES_DOWN = {
         MIGRATE, REVERSE, Event("destroy", THREE),
         Command(f"migrate.yml -e timelock_confirmed_down={THREE}", (Event("deploy_for_timelock", TWO, "stop"),)),
     )),
+    "the file of before a rename comes during a later migration": History(
+        (
+            MIGRATE, Command(RENAME), REVERSE, Command("migrate.yml", (Event("time_out", None, "restart_first"),)),
+            Event("arrive"), Event("deploy_embedded", ONE),
+        ),
+        nodes=1,
+    ),
+    "the only node that needs a start by hand does not start": History(
+        (
+            Event("replace", THREE), killed(f"migrate.yml -e timelock_confirmed_down={THREE}", "invalidate"),
+            Event("replace", "orders-104"), Event("break_start", "orders-106"), Event("break_start", TWO),
+            Command("abort.yml"), Event("repair", TWO),
+        ),
+        options=(FENCE,),
+    ),
     "a renamed node has lost its hold": History((
         MIGRATE, REVERSE, killed("migrate.yml", "stop", 1), Event("deploy_embedded", ONE), Event("rename", ONE),
         Event("lose_ssh", THREE), Event("crash", "orders-111"),

@@ -162,7 +162,10 @@ def lists_of_servers(service: Service) -> list[tuple[Node, list[str], list[str]]
 
 def check_namespace_on_record(service: Service, _course: Course) -> list[Refusal]:
     """Refusals for nodes whose namespace differs from the recorded one, unless a run is about to change that."""
-    record, is_migrated = service.record, service.invalidated and has_ended(service)
+    record = service.record
+    # Once an unfinished migration has let nodes start, no other namespace of TimeLock tells what they were given.
+    may_have_served = service.noted_sides.get("open") and service.namespace in service.timelock.namespaces
+    is_migrated = service.invalidated and (has_ended(service) or (record.began == MIGRATE and bool(may_have_served)))
     if record.began == RENAME or (record.unfinished and not is_migrated):
         return []
     return _on_left_namespace(service.read, record) + _on_other_namespace(service.read, record, is_migrated)
