@@ -135,7 +135,7 @@ def test_a_unit_whose_stop_ends_a_database_is_refused_and_another_container_is_n
 
 @pytest.mark.parametrize(
     ("stderr", "shown"),
-    [("no licence\n", "no licence\n"), ("app: ERROR (no log file)\n", ""), (f"{'x' * 8000}\nlast\n", "last\n")],
+    [("no licence\n", "no licence\n"), ("app: ERROR (no log file)\n", ""), (f"{'x' * 64000}\nlast\n", "last\n")],
     ids=["its own", "redirected", "cut"],
 )
 def test_supervisord_tells_whole_lines_of_each_stream_that_it_has_a_file_for(machine, stderr, shown):
