@@ -63,7 +63,9 @@ def test_rendered_and_shared_files_are_rehearsed_and_migrated(cluster, lab, tmp_
 
 
 def test_the_status_tells_a_wrong_file_from_the_pods_and_its_command_costs_no_outage(cluster, lab, tmp_path):
-    with workloads(cluster, lab, tmp_path, RENDERED, SHARED) as services:
+    # A pod is ready a moment before its first request. Without a preStop, the rollout ends the old one in that moment.
+    shapes = [replace(shape, pre_stop_seconds=3) for shape in (RENDERED, SHARED)]
+    with workloads(cluster, lab, tmp_path, *shapes) as services:
         _rendered, shared = services.workloads
         services.set(timelock_waves=[2], timelock_steady_seconds=0)
         embedded = {workload: workload.get(workload.source)["data"] for workload in services.workloads}
