@@ -16,7 +16,7 @@ from ..node.failed_start.entries import entries_of
 from ..node.failed_start.kinds import NOT_SERVING, OUT_OF_MEMORY, Reason
 from ..node.managers.interface import ended_by
 from ..refusal import Refusal
-from .environment import read_file_variables
+from .environment import environment_of, read_renderer_variables
 from .kubectl import Object
 from .pods import Pod
 from .workload import Workload
@@ -94,7 +94,7 @@ def _warnings(workload: Workload, pod: Pod | None) -> Iterator[str]:
 
 def _secrets(workload: Workload) -> set[str]:
     """Those of the configuration in all its versions, and of the environment as far as the login may read it."""
-    environment = read_file_variables(workload)
+    environment = {**environment_of(workload), **read_renderer_variables(workload)}
     files = [*map(workload.content, workload.keys), *workload.notes.kept.values()]
     texts = [content.decode(errors="replace") for content in files]
     variables = {name: one.value for name, one in environment.items()}

@@ -45,9 +45,9 @@ def environment_of(workload: Workload, container: Object | None = None) -> dict[
     return {name: one for name, one in found.items() if one}
 
 
-def read_file_variables(workload: Workload) -> dict[str, Variable]:
-    """Return the variables that may fill in the configuration. An init container that renders it has the first go."""
-    containers = (workload.container, *workload.templates.renderers.values())
+def read_renderer_variables(workload: Workload) -> dict[str, Variable]:
+    """Return the variables of the init containers that render the configuration. They override the service's own."""
+    containers = workload.templates.renderers.values()
     return {name: value for container in containers for name, value in environment_of(workload, container).items()}
 
 

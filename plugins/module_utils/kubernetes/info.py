@@ -20,7 +20,7 @@ from ..node.files.switching import SWITCHED
 from ..node.processes.java import options_in
 from ..refusal import Refusal
 from .cause import cause_of
-from .environment import environment_of, read_file_variables, words_of
+from .environment import environment_of, read_renderer_variables, words_of
 from .mounts import Key
 from .notes import Notes, known_fields, name_notes
 from .objections import survey
@@ -51,7 +51,7 @@ def look(workload: Workload) -> NodeInfo:
     grave = [objection_of(one, True) for one in objections]
     environment = {name: one.value for name, one in environment_of(workload).items()}
     texts = b"".join(workload.text_of(one) for one in own)
-    variables = {name: one.value for name, one in read_file_variables(workload).items()}
+    variables = {**environment, **{name: one.value for name, one in read_renderer_variables(workload).items()}}
     replaced = describe_replacement(workload)
     template, in_pod = _read_rendered(workload, environment, replaced["earlier"] if replaced else ())
     return {

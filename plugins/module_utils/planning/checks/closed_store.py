@@ -62,10 +62,10 @@ def _is_left_closed(service: Service) -> bool:
 
 def refuses_timelock_starts(service: Service) -> bool:
     """Return whether a start on TimeLock fails."""
-    return _is_left_closed(service) and _read_the_store(service)
+    return _is_left_closed(service) and _clients_heed_closure(service)
 
 
-def _read_the_store(service: Service) -> bool:
+def _clients_heed_closure(service: Service) -> bool:
     """Return whether all clients read the store at a start on TimeLock. Only those with a migration of their own do."""
     return not any(unsuitable(AUTOMATED, node.config) for node in service.read)
 
@@ -76,7 +76,7 @@ def has_kept_nodes_off_timelock(service: Service) -> bool:
     if not sides:
         return refuses_timelock_starts(service)
     was_switched = any(node.switched.get("how") == SWITCHED for node in service.read)
-    is_closed = bool(service.store.get("guarded")) and _was_rolled_back(service) and _read_the_store(service)
+    is_closed = bool(service.store.get("guarded")) and _was_rolled_back(service) and _clients_heed_closure(service)
     return is_closed and not was_switched and set(sides.values()) <= {HELD, EMBEDDED}
 
 

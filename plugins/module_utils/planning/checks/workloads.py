@@ -70,8 +70,7 @@ def _procedure(service: Service, node: Node) -> Iterator[Refusal]:
 
 def _rollout(service: Service, node: Node) -> Iterator[Refusal]:
     """The start by a run, and an old file that has come back, leave rollouts that only a run can end."""
-    has_old_file = node.was_switched_back or has_old_file_back(service, node)
-    if node.workload["rollout"] and not (_is_left_by_a_run(service) or has_old_file):
+    if node.workload["rollout"] and not (_is_left_by_a_run(service) or node.was_switched_back):
         found = f"{node.name}: a rollout of {node.workload['name']} is under way: {node.workload['rollout']}."
         yield Refusal("workload-rollout", found)
 
