@@ -54,7 +54,7 @@ def test_every_configuration_that_is_checked_is_explained():
 def test_the_models_steps_are_the_steps_of_the_handover():
     labels = re.findall(r"^(\w+):$", part("The handover"), re.MULTILINE)
     assert [label for label in labels if label not in PLACES] == [*steps_of("migrate"), "put_back"]
-    assert all(list(STEPS.rglob(f"{label}.yml")) for label in [*steps_of("migrate"), "put_back"])
+    assert all((STEPS / f"steps/{label}.yml").is_file() for label in steps_of("migrate"))
 
 
 def test_the_models_effects_have_the_names_that_the_code_gives_them():

@@ -12,11 +12,11 @@ from ..operations.timestamp_open import timestamp_open
 from .checks.migration import prove_may_migrate_itself, require_within_limit
 from .checks.start_proofs import Evidence
 from .coordinator import Coordinator, ask_timelock, await_store, lock_arguments, prove_offline, seconds_down
-from .given import Given
 from .leave_namespace import idle_from_now, read_store_to_watch
 from .migrate import let_start, restart_first
 from .results import FirstStart, MayMigrateItself
 from .standing import taking_part
+from .step_input import Given
 
 
 def let_migrate(caller: Coordinator, given: Given) -> MayMigrateItself:

@@ -22,9 +22,9 @@ from ..run.journal import EFFECTS
 from ..run.operation import Call, Caller, Result, went_wrong
 from ..stores.interface import STORE_AWAY
 from ..stores.record import Document
-from .given import Given, Known
 from .results import Released, SomeResult, StepResult
 from .standing import prove_gone
+from .step_input import Given, Known
 
 _FIRST_PAUSE_SECONDS, _LAST_PAUSE_SECONDS = 0.5, 2.0
 

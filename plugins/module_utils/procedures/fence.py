@@ -12,9 +12,9 @@ from ..operations.kvs_login import kvs_login
 from ..stores.record import Fence
 from .checks.migration import are_young
 from .coordinator import Coordinator
-from .given import Given, Known
 from .results import NodeProofs
 from .standing import prove_gone, taking_part
+from .step_input import Given, Known
 
 
 def gone(caller: Coordinator, given: Given) -> NodeProofs:

@@ -14,8 +14,8 @@ from ..run.operation import Caller, Failed, Result
 from ..stores.interface import STORE_AWAY
 from .arguments import OF_COORDINATOR
 from .coordinator import Coordinator
-from .given import OF_NODES, Given
 from .results import StepResult
+from .step_input import OF_NODES, Given
 from .table import TASKS
 
 ARGUMENT_SPEC = {

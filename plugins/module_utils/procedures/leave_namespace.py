@@ -15,9 +15,9 @@ from ..run.operation import Result
 from ..timelock.cluster import clocks_ahead, is_idle
 from .checks.migration import are_young
 from .coordinator import Coordinator, ask_timelock, lock_arguments, prove_alone, update_record
-from .given import Given, Known
 from .results import Idle
 from .standing import first_failure, leave_for_goal, prove_gone, sides_to_record, starts_at_goal
+from .step_input import Given, Known
 
 
 def quiet_stop(caller: Coordinator, given: Given) -> Idle:

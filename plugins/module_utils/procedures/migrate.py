@@ -24,10 +24,10 @@ from .coordinator import (
     seconds_down,
     update_record,
 )
-from .given import Given
 from .leave_namespace import idle_from_now, idle_period, read_store_to_watch
 from .results import Bound, FirstStart, Forwarded, HandedOver, Idle, Invalidated, ReadBack, Released
 from .standing import first_failure, leave_for_goal, sides_to_record, starts_at_goal, taking_part, was_told
+from .step_input import Given
 
 
 def read(caller: Coordinator, given: Given) -> Bound:

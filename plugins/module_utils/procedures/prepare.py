@@ -22,11 +22,11 @@ from ..timelock.servers import in_order
 from .checks.migration import require_planned, require_timelock_above
 from .checks.rollback import require_same_procedure
 from .coordinator import Coordinator, ask_timelock, update_record
-from .given import Given, Known, Part
 from .leave_namespace import highest_of_namespaces, idle_period
 from .results import Intent, Lock, Staged
 from .rolling import prepare_list
 from .standing import leave_for_goal, proofs_of, sides_at_lock, sides_to_record, taking_part
+from .step_input import Given, Known, Part
 
 
 def lock(caller: Coordinator, given: Given) -> Lock:

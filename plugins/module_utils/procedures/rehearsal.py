@@ -18,10 +18,10 @@ from .arguments import served_for
 from .checks.migration import proofs_of_nodes
 from .coordinator import Coordinator, release, seconds_down
 from .failure.decision import PUT_BACK, decide_by_store, starts_at_origin
-from .failure.steps import check_second_service
-from .given import Given
+from .failure.recover import check_second_service
 from .results import Decision, Released
 from .rolling import require_all_back
+from .step_input import Given
 
 
 def as_before(caller: Coordinator, given: Given) -> Decision:

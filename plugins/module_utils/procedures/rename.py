@@ -9,11 +9,11 @@ from __future__ import annotations
 from ..operations.timestamp_info import timestamp_info
 from .checks.start_proofs import Evidence, rename_at, renamed
 from .coordinator import Coordinator, update_record
-from .given import Given
 from .leave_namespace import ask_old_namespace, highest_issued, highest_of_namespaces, take_last_timestamp
 from .migrate import let_start, read_back_both
 from .results import Bound, HandedOver
 from .standing import prove_gone, taking_part
+from .step_input import Given
 
 
 def rename_read(caller: Coordinator, given: Given) -> Bound:

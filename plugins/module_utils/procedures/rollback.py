@@ -14,10 +14,10 @@ from ..stores.record import Document, Numbers
 from .checks import rollback as checks
 from .checks.migration import are_young, proofs_of_nodes
 from .coordinator import Coordinator, await_store, release
-from .given import Given
 from .leave_namespace import ask_old_namespace, highest_issued, take_last_timestamp
 from .results import NodeProofs, Opened, Raised, Released, Restored
 from .standing import first_failure, outcomes, proofs_of, starts_at_goal, taking_part
+from .step_input import Given
 
 
 def reverse_restore(caller: Coordinator, given: Given) -> Restored:

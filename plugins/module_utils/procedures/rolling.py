@@ -15,8 +15,8 @@ from ..run.operation import Result
 from ..timelock.servers import in_order
 from .checks.migration import proofs_of_nodes, require_one_cluster, require_succeeded, require_timelock_above
 from .coordinator import Coordinator, ask_timelock, release, update_record
-from .given import Given
 from .results import Intent, Released, Turn
+from .step_input import Given
 
 _FIX_THEM = "No other node was stopped. Fix what their logs say: the next run begins with the nodes that do not serve."
 

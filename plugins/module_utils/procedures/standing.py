@@ -18,7 +18,7 @@ from ..refusal import Refusal
 from ..run.operation import Result, went_wrong
 from ..stores.record import Document, Sides
 from .checks.migration import proofs_of_nodes, require_succeeded, why_failed
-from .given import Given, Known
+from .step_input import Given, Known
 
 _OF_ITS_OWN = (None, NOT_WRITABLE)
 """The codes of failures that concern one node's host or disk, and say nothing against its hold. None is no answer."""

@@ -21,22 +21,22 @@ from ..planning.course import GO_BACK, MIGRATE, MOVES, NEW_LIST, REHEARSE, RENAM
 from ..planning.service_plan import PlanResult, ServicePlan, service_plans
 from ..run.operation import Result
 from . import (
+    abort,
     automated,
+    check_steady,
     fence,
-    first_wave,
     leave_namespace,
     migrate,
     prepare,
-    put_back,
     rehearsal,
     rename,
     rollback,
     rolling,
 )
 from .coordinator import Coordinator
-from .failure import steps as failure
-from .given import Given
+from .failure import recover
 from .results import StepResult
+from .step_input import Given
 
 
 class Task(NamedTuple):
@@ -94,14 +94,14 @@ STEPS = {
     "try_hold": Step("Try the hold"),
     "start_as_before": Step("Start as before", (Task(rehearsal.as_before),)),
     "rehearsal_report": Step("Report", (Task(rehearsal.rehearsal_report, _RECORD),)),
-    "go_back": Step("Start as before", (Task(put_back.go_back, _RECORD),)),
-    "back_report": Step("Report", (Task(put_back.back_report, _RECORD),)),
+    "go_back": Step("Start as before", (Task(abort.go_back, _RECORD),)),
+    "back_report": Step("Report", (Task(abort.back_report, _RECORD),)),
 
-    "give_up": Step("Give up", (Task(failure.give_up, _INVALIDATE), Task(failure.unlock, _RECORD))),
+    "give_up": Step("Give up", (Task(recover.give_up, _INVALIDATE), Task(recover.unlock, _RECORD))),
     "prepare_back": Step("Prepare rollback"),
-    "steady": Step("Stay up", (Task(first_wave.watch), Task(first_wave.steady))),
+    "steady": Step("Stay up", (Task(check_steady.watch), Task(check_steady.steady))),
     PUT_BACK: Step(
-        "Put back", (Task(failure.put_back, _RESTORE), Task(failure.let_back, _RECORD), Task(failure.leave, _RECORD))
+        "Put back", (Task(recover.put_back, _RESTORE), Task(recover.let_back, _RECORD), Task(recover.leave, _RECORD))
     ),
 }  # fmt: skip
 """The steps by the name that the journal has for them."""

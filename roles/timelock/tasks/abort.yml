@@ -18,13 +18,13 @@
   when: timelock_goes_on
 
 - name: (3/4) Start the nodes as before
-  ansible.builtin.include_tasks: steps/go_back.yml
+  ansible.builtin.include_tasks: steps/check_and_restore.yml
   vars: {timelock_step: go_back}
   when: timelock_goes_on
 
 - name: (4/4) Report
   ansible.builtin.import_tasks: steps/by_coordinator.yml
-  vars: {timelock_step: back_report, timelock_step_file: steps/back_report.yml}
+  vars: {timelock_step: back_report, timelock_step_file: steps/abort_report.yml}
 
 - name: Recover from a failure, or see that the first wave stays up
   ansible.builtin.import_tasks: steps/end.yml

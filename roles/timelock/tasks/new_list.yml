@@ -22,7 +22,7 @@
   vars: {timelock_step: list_report, timelock_step_file: steps/rolling/list_report.yml}
 
 - name: Give a node that served before, and does not with the new list, its former one
-  ansible.builtin.include_tasks: steps/rolling/former_list.yml
+  ansible.builtin.include_tasks: steps/rolling/restore_list.yml
   vars: {timelock_step: put_back}
   when:
     - timelock_awaits_put_back

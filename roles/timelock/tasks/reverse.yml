@@ -34,7 +34,7 @@
 
 - name: (4/7) Make the bound live, above TimeLock
   ansible.builtin.import_tasks: steps/by_coordinator.yml
-  vars: {timelock_step: reverse_restore, timelock_step_file: rollback/restore.yml}
+  vars: {timelock_step: reverse_restore, timelock_step_file: rollback/restore_bound.yml}
 
 - name: (5/7) Start the nodes
   ansible.builtin.include_tasks: rollback/start.yml

@@ -645,11 +645,11 @@ GUARDS = {
         "procedures/coordinator.py", "_may_be_on_old_namespace(caller, given.known)", STEPS,
     ),
     "no_node_is_put_back_beside_a_second_service": Guard(
-        "procedures/failure/steps.py", "check_second_service(caller, given, store)", STEPS,
+        "procedures/failure/recover.py", "check_second_service(caller, given, store)", STEPS,
     ),
     "leave_to_start_is_on_record": Guard("procedures/migrate.py", ", **leave_for_goal(given, is_open=True)", STEPS, ""),
     "leave_to_go_back_is_on_record": Guard(
-        "procedures/failure/steps.py", "given.bound.ts or given.idle_so_far.nodes or ", STEPS, "False and ",
+        "procedures/failure/recover.py", "given.bound.ts or given.idle_so_far.nodes or ", STEPS, "False and ",
     ),
     "a_node_that_stays_held_is_proved_gone": Guard("procedures/rollback.py", "not set(stopped) <= set(going)", STEPS),
     "the_intent_is_on_record": Guard("procedures/prepare.py", "**_intent(known), ", STEPS, ""),
@@ -721,19 +721,19 @@ GUARDS = {
         "procedures/rolling.py", "require_one_cluster(node, used, fresh)", STEPS, "pass",
     ),
     "a_lost_invalidation_is_made_to_fail_before_nodes_are_put_back": Guard(
-        "procedures/failure/steps.py", "raised = _raise_bound(caller, given)", STEPS, "pass",
+        "procedures/failure/recover.py", "raised = _raise_bound(caller, given)", STEPS, "pass",
     ),
     "the_raise_after_a_lost_invalidation_takes_none_back": Guard(
-        "procedures/failure/steps.py", "raise_only=True", STEPS, "raise_only=False",
+        "procedures/failure/recover.py", "raise_only=True", STEPS, "raise_only=False",
     ),
     "no_rollback_begins_by_itself_once_a_node_has_served": Guard(
         "procedures/failure/decision.py", "else plan.has_served", STEPS, "else False",
     ),
     "a_failed_rename_is_over_only_when_every_node_is_switched": Guard(
-        "procedures/failure/steps.py", " and _all_are_switched(given)", f"{UNITS}/procedures/test_failure.py", "",
+        "procedures/failure/recover.py", " and _all_are_switched(given)", f"{UNITS}/procedures/test_failure.py", "",
     ),
     "a_rename_whose_namespace_does_not_move_is_not_over": Guard(
-        "procedures/failure/steps.py", ' and any(start.get("failed") for start in given.started)',
+        "procedures/failure/recover.py", ' and any(start.get("failed") for start in given.started)',
         f"{UNITS}/procedures/test_failure.py", "",
     ),
     "a_lost_answer_stays_unknown_when_the_store_is_asked_again": Guard(
@@ -743,7 +743,7 @@ GUARDS = {
         "procedures/arguments.py", " and not plan.sessions_recalled", f"{UNITS}/procedures/test_arguments.py", "",
     ),
     "a_client_that_did_not_migrate_is_invalidated_for": Guard(
-        "procedures/failure/steps.py", "invalidate(caller, given._replace(known=known, forwarded=Forwarded.of(fresh)))",
+        "procedures/failure/recover.py", "invalidate(caller, given._replace(known=known, forwarded=Forwarded.of(fresh)))",
         STEPS, "None",
     ),
     "no_node_is_put_back_once_another_may_be_on_timelock": Guard(

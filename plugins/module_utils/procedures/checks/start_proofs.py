@@ -14,8 +14,8 @@ from ...proofs import TAKE_AGAIN, Guard, guard_of, require_offline, require_time
 from ...refusal import Refusal
 from ...run.operation import Result
 from ...timelock.cluster import require_idle
-from ..given import Known
 from ..results import ReadBack
+from ..step_input import Known
 from .rollback import require_above_known
 
 

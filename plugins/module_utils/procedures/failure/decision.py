@@ -21,9 +21,9 @@ from ...planning.starts import Standing, Starts, decide_starts
 from ...run.operation import Result
 from ...stores.record import Document, record_in
 from ..checks.migration import number_of, was_on_timelock
-from ..given import Given
 from ..results import Decision, Lock
 from ..standing import out_of_hand, sides_so_far, was_told
+from ..step_input import Given
 
 UNTOUCHED, PUT_BACK = "untouched", "back"
 IS_INVALIDATED, MAY_MIGRATE_ITSELF, HALF_RENAMED, HALF_ROLLED_BACK = "forward", "itself", "half_renamed", "as_left"

@@ -13,6 +13,6 @@
   when: timelock_is_coordinator
 
 - name: Put the service back, or leave it held
-  ansible.builtin.include_tasks: "{{ 'failure/put_back' if timelock_may_serve else 'failure/stay_held' }}.yml"
+  ansible.builtin.include_tasks: "{{ 'failure/restore' if timelock_may_serve else 'failure/stay_held' }}.yml"
   vars:
     timelock_may_serve: "{{ timelock_of_coordinator.timelock_chosen.way | default('') in ['back', 'untouched'] }}"

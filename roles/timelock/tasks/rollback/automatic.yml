@@ -4,7 +4,7 @@
 ---
 # The rollback that a migration takes by itself, if no node has come to serve on TimeLock.
 - name: (1/8) Give up the start on TimeLock
-  ansible.builtin.include_tasks: rollback/give_up.yml
+  ansible.builtin.include_tasks: rollback/end_first_attempt.yml
   vars: {timelock_step: give_up}
   when: timelock_goes_on
 
@@ -34,7 +34,7 @@
 
 - name: (5/8) Make the bound live, above TimeLock
   ansible.builtin.import_tasks: steps/by_coordinator.yml
-  vars: {timelock_step: reverse_restore, timelock_step_file: rollback/restore.yml}
+  vars: {timelock_step: reverse_restore, timelock_step_file: rollback/restore_bound.yml}
 
 - name: (6/8) Start the nodes
   ansible.builtin.include_tasks: rollback/start.yml

@@ -4,7 +4,7 @@
 ---
 # The rename to the old namespace that a rename takes by itself, if no node has come to serve with the new one.
 - name: (1/8) Give up the start on TimeLock
-  ansible.builtin.include_tasks: rollback/give_up.yml
+  ansible.builtin.include_tasks: rollback/end_first_attempt.yml
   vars: {timelock_step: give_up}
   when: timelock_goes_on
 

@@ -9,7 +9,7 @@
   when: timelock_has_failed
 
 - name: See that the first wave stays up
-  ansible.builtin.include_tasks: steps/first_wave.yml
+  ansible.builtin.include_tasks: steps/check_steady.yml
   vars:
     timelock_opens_second_wave: >-
       {{ timelock_goes_on and not timelock_has_turned | default(false) and timelock_steady_seconds | float > 0

@@ -29,5 +29,5 @@
   when: timelock_is_coordinator
 
 - name: Try the next node
-  ansible.builtin.include_tasks: steps/restart_first_failed.yml
+  ansible.builtin.include_tasks: steps/restart_next.yml
   when: timelock_of_coordinator.timelock_read_back.handover | default(none) is truthy

@@ -25,7 +25,7 @@
       when: timelock_is_coordinator
 
     - name: Try the next node if that one has failed
-      ansible.builtin.include_tasks: "steps/{{ timelock_step }}_failed.yml"
+      ansible.builtin.include_tasks: steps/restart_next.yml
       run_once: "{{ timelock_is_alone and not timelock_next_nodes }}"
       when: timelock_next_nodes is truthy
   rescue:

@@ -110,7 +110,7 @@ def tasks_of(step: str):
     own = (entry for entry in entries if entry.get("vars", {}).get("timelock_step") == step)
     files = map(_file_of, own)
     # That file gives a node back what the step prepare and its turn gave it, by the same tasks.
-    for file in dict.fromkeys(file for file in files if file != "steps/rolling/former_list.yml"):
+    for file in dict.fromkeys(file for file in files if file != "steps/rolling/restore_list.yml"):
         yield from tasks_in(folder / file)
 
 

@@ -13,7 +13,7 @@
       when: timelock_is_coordinator
 
     - name: Let the old login in, and put the nodes back
-      ansible.builtin.import_tasks: steps/release_nodes.yml
+      ansible.builtin.import_tasks: steps/restore_nodes.yml
   rescue:
     - name: Note what went wrong
       ansible.builtin.import_tasks: failure/note.yml

@@ -13,7 +13,7 @@
     - name: See that every node serves
       ansible.builtin.import_role:
         name: atlasdb.timelock.atlasdb
-        tasks_from: see.yml
+        tasks_from: probe.yml
         rolespec_validate: false
   rescue:
     - name: Note what went wrong

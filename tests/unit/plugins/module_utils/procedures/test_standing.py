@@ -9,7 +9,6 @@ from __future__ import annotations
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import rollback
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.failure.decision import decide
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.given import Given
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.results import Raised
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.standing import (
     dropped,
@@ -17,6 +16,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.standi
     sides_to_record,
     starts_at_goal,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.step_input import Given
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import FailedStart, Refusal
 
 NODES = ["a", "b"]

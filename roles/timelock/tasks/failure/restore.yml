@@ -12,7 +12,7 @@
   when: timelock_is_coordinator
 
 - name: Let the old login in, and put the nodes back
-  ansible.builtin.import_tasks: steps/release_nodes.yml
+  ansible.builtin.import_tasks: steps/restore_nodes.yml
 
 - name: Say how the service was left, and write it down
   atlasdb.timelock.handover_step:

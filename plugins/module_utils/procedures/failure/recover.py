@@ -22,10 +22,10 @@ from ...run.operation import Failed, Result, went_wrong
 from ...stores.record import Document, record_in
 from ..checks.migration import why_failed
 from ..coordinator import Coordinator, ask_timelock, lock_arguments, read_sessions, release, update_record
-from ..given import Given
 from ..migrate import invalidate, record_end
 from ..results import Decision, Forwarded, Invalidated, Left, Released
 from ..standing import outcomes, sides_to_record, starts_at_goal, taking_part, was_told
+from ..step_input import Given
 from . import messages
 from .decision import (
     FIRST_STARTS,

@@ -11,7 +11,7 @@ import time
 from ..planning.node_state import NodeState
 from ..planning.outputs.steadiness import check_all_serve
 from .coordinator import Coordinator
-from .given import Given
+from .step_input import Given
 
 
 def watch(caller: Coordinator, given: Given) -> None:

@@ -12,10 +12,10 @@ from .checks.migration import proofs_of_nodes
 from .coordinator import Coordinator, release, update_record
 from .failure.decision import PUT_BACK
 from .failure.messages import describe_left
-from .failure.steps import put_back
-from .given import Failure, Given
+from .failure.recover import put_back
 from .results import Decision, Released
 from .standing import prove_gone, sides_to_record
+from .step_input import Failure, Given
 
 _STOP = "quiet_stop"
 

@@ -5,7 +5,7 @@
 - name: See whether the node serves
   ansible.builtin.import_role:
     name: atlasdb.timelock.atlasdb
-    tasks_from: see.yml
+    tasks_from: probe.yml
     rolespec_validate: false
 
 - name: Check that the other nodes serve before one stops

@@ -17,5 +17,5 @@
   when: timelock_is_coordinator
 
 - name: Try the next node if that one has failed too
-  ansible.builtin.include_tasks: "{{ role_path }}/tasks/steps/restart_first_failed.yml"
+  ansible.builtin.include_tasks: "{{ role_path }}/tasks/steps/restart_next.yml"
   when: timelock_next_nodes is truthy
