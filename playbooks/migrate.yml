@@ -33,7 +33,7 @@
         - >-
           {{ 'no_plan' if hostvars['localhost'].timelock_plan is not defined
              else 'side_by_side' if hostvars['localhost'].timelock_at_once > 1
-             else hostvars['localhost'].timelock_ways[atlasdb_service_name] }}
+             else hostvars['localhost'].timelock_procedures[atlasdb_service_name] }}
       loop_control: {loop_var: timelock_entry_point}
       when: not ansible_check_mode
 

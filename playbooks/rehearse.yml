@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Takes the inventory's services through a migration up to its point of no return, and puts them back. Nothing is
+# Takes the inventory's services through a migration up to its point of no return, and restores them. Nothing is
 # invalidated, and TimeLock is left alone. With -e timelock_rehearse_rolling=true one node is down at a time.
 - name: Plan
   ansible.builtin.import_playbook: plan.yml
@@ -35,7 +35,7 @@
         - >-
           {{ 'no_plan' if hostvars['localhost'].timelock_plan is not defined
              else 'side_by_side' if hostvars['localhost'].timelock_at_once > 1
-             else hostvars['localhost'].timelock_ways[atlasdb_service_name] }}
+             else hostvars['localhost'].timelock_procedures[atlasdb_service_name] }}
       loop_control: {loop_var: timelock_entry_point}
       when: not ansible_check_mode
 

@@ -26,7 +26,7 @@
   ansible.builtin.import_playbook: plan.yml
   vars:
     timelock_direction: resume
-    timelock_has_first_play: "{{ hostvars['localhost'].timelock_chosen_ways is defined }}"
+    timelock_has_first_play: "{{ hostvars['localhost'].timelock_choices_by_service is defined }}"
     timelock_applied_plan: "{{ timelock_plan_file | default('') }}"
 
 - name: Take the way of each service
@@ -49,7 +49,7 @@
         - >-
           {{ 'no_plan' if hostvars['localhost'].timelock_plan is not defined
              else 'side_by_side' if hostvars['localhost'].timelock_at_once > 1
-             else (hostvars['localhost'].timelock_ways[atlasdb_service_name]
+             else (hostvars['localhost'].timelock_procedures[atlasdb_service_name]
                    | atlasdb.timelock.handover_steps).files | first }}
       loop_control: {loop_var: timelock_entry_point}
       when: not ansible_check_mode

@@ -38,7 +38,7 @@
         tasks_from: first_plan.yml
         rolespec_validate: false
       vars:
-        timelock_plan_asks: "{{ timelock_fresh }}"
+        timelock_plan_takes_timestamps: "{{ timelock_fresh }}"
         timelock_plan_history: "{{ timelock_history_hours }}"
 
     - name: Show

@@ -515,7 +515,7 @@ inline give_up() {
 #define ABOVE_BACKUP        (!strange && counter >= bound)
 #endif
 
-/* ---- The handover, by its steps: each label is the name of a file in roles/timelock/tasks. ---- */
+/* ---- The handover, by its steps: each label is the name of a step in roles/timelock/tasks. ---- */
 
 proctype Forward(byte me) {
     byte my_epoch, ts, n, to_stop, offline;

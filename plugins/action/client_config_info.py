@@ -114,7 +114,7 @@ class ActionModule(Rendering, NodeAction):
 
     def _would_stop(self, look: NodeLook, task_vars: dict) -> bool:
         """Whether the run would begin an outage of the node. A faulty hook must not keep a service down."""
-        if not look.get("config") or task_vars.get("timelock_has_turned"):
+        if not look.get("config") or task_vars.get("timelock_is_rolling_back"):
             return False
         moves = look["planned"]["changed"] or self._task.args.get("new_list")
         return bool(moves and look["probe"]["process"]["pids"])

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..module_utils.procedures.arguments import registered_options, store_host_probes
+from ..module_utils.procedures.arguments import gather_arguments, store_host_probes
 from ..module_utils.procedures.handover_step import ARGUMENT_SPEC, handover_step
 from ..module_utils.refusal import Refusal
 from ..plugin_utils.actions.operation_action import OperationAction
@@ -24,12 +24,12 @@ class ActionModule(OperationAction):
     def perform(self, task_vars: dict[str, Any]) -> dict[str, Any]:
         _validated, params = self.validate_argument_spec(ARGUMENT_SPEC)
         options = {name: value for name, value in params.items() if value is not None}
-        if "known" not in options:
-            if not isinstance(task_vars.get("timelock_settings"), dict):
-                do = "Give the option known, or run one of the collection's playbooks."
-                return Refusal("inventory-vars-invalid", "handover_step is called outside a handover.", do).result()
-            options = {**hide_in_prose(_of_the_role(task_vars)), **options}
-        return handover_step(options, self.caller(task_vars))
+        if "known" in options:
+            return handover_step(options, self.caller(task_vars))
+        if not isinstance(task_vars.get("timelock_settings"), dict):
+            do = "Give the option known, or run one of the collection's playbooks."
+            return Refusal("inventory-vars-invalid", "handover_step is called outside a handover.", do).result()
+        return handover_step(options, self.caller(task_vars), hide_in_prose(_of_the_role(task_vars)))
 
 
 def _of_the_role(task_vars: dict[str, Any]) -> dict[str, Any]:
@@ -38,6 +38,6 @@ def _of_the_role(task_vars: dict[str, Any]) -> dict[str, Any]:
     nodes = [task_vars, *map(hostvars.raw_get, settings["nodes"][1:])]
     others = (hostvars.raw_get(host) for host in task_vars["ansible_play_batch"] if host not in settings["nodes"])
     return {
-        **registered_options(settings, nodes, others),
+        **gather_arguments(settings, nodes, others),
         "host_looks": store_host_probes(settings, nodes, hostvars),
     }

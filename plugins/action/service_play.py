@@ -60,7 +60,7 @@ class ActionModule(ActionBase):  # type: ignore[misc]
         """
         service, changed, failure = ServicePlan.of(plan), False, {}
         try:
-            changed = self._play(service, facts["localhost"]["timelock_ways"].get(service.service))
+            changed = self._play(service, facts["localhost"]["timelock_procedures"].get(service.service))
         except Exception as error:
             msg = f"unexpected: {printable(str(error))}"
             failure = {"timelock_failure": {"step": "play", "code": "unexpected", "msg": msg}}

@@ -240,7 +240,7 @@ class CallbackModule(CallbackBase):
     def v2_runner_on_failed(self, result, ignore_errors=False):
         self._ends(result)
         self._warn(result)
-        if not (ignore_errors or result.task.get_vars().get("timelock_said_below")):
+        if not (ignore_errors or result.task.get_vars().get("timelock_is_explained_below")):
             self._say_of(result, "FAILED", C.COLOR_ERROR)
 
     def v2_runner_on_unreachable(self, result):

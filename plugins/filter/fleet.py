@@ -41,6 +41,7 @@ from ..module_utils.planning.service_plan import Expected, FleetPlan, RunPlan, S
 from ..module_utils.planning.waves import Waves
 from ..module_utils.procedures import arguments as step_arguments
 from ..module_utils.procedures.arguments import host_looks
+from ..module_utils.procedures.results import registered_results
 from ..module_utils.procedures.table import playbook_of_run, procedures_by_service, steps_for_role
 from ..module_utils.refusal import Refusal
 from ..module_utils.report.handover_report import earlier_reports
@@ -425,7 +426,7 @@ def _reading(plan: RunPlan, hostvars: Mapping) -> dict | None:
 
 def _voice(service: ServicePlan, hostvars):
     """The recorded outcome of a service, from its own play if it had one, else from the run's play."""
-    played = hostvars[service.coordinator].get("timelock_played")
+    played = hostvars[service.coordinator].get("timelock_service_play")
     return hide_in_prose(verdict.recorded_results(service, hostvars) if played is None else played.get("voice", {}))
 
 
@@ -468,6 +469,7 @@ class FilterModule:
             "host_looks": host_looks,
             "known_so_far": known_so_far,
             "node_results": node_results,
+            "registered_results": registered_results,
             "service_waves": service_waves,
             "expected_times": expected_times,
             "failed_services": failed_services,

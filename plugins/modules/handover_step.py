@@ -57,16 +57,23 @@ options:
       list_report: Checks that every node serves, records the list, and releases the lock. Returns RV(epoch).
       as_before: Checks in a rehearsal that the holds have held, and that the store is as it was. Returns RV(nodes).
       rehearsal_report: Checks that every node serves, records the times, and releases the lock. Returns RV(epoch).
-      go_back: Checks that a service which is aborted can be put back. Returns RV(nodes).
-      back_report: Checks that every node is back, records that, and releases the lock. Returns RV(epoch).
-      give_up: Invalidates the store in the place of a client that was to do so, and is held again.
+      check_restorable: Checks that a service which is aborted can be restored. Returns RV(nodes).
+      abort_report: Checks that every node is restored, records that, and releases the lock. Returns RV(epoch).
+      decide: Decides whether a service is restored, rolled back or stays held after a failed step. Returns RV(way),
+        RV(nodes) and RV(turns_back).
+      allow_restore: Records that the nodes may start as before. Returns RV(way) and RV(nodes), as V(decide) does.
+      record_recovery: Describes and records the state in which the failed service was left. Returns RV(words),
+        RV(as_it_was) and RV(turns_back).
+      invalidate_instead: Invalidates the store in the place of a client that was to do so, and is held again.
       unlock: Releases the lock of a run that rolls back. Returns RV(epoch).
-      put_back: Decides how to recover a service after a failed step. Returns RV(way), RV(nodes) and RV(turns_back).
-      let_back: Records that the nodes may start as before. Returns RV(way) and RV(nodes), as V(put_back) does.
-      leave: Describes and records the state in which the failed service was left. Returns RV(words), RV(as_it_was) and
-        RV(turns_back).
       watch: Waits until the nodes should have served for long enough.
       steady: Checks that every node serves still, and has not been restarted.
+      go_back: The former name of V(check_restorable).
+      back_report: The former name of V(abort_report).
+      put_back: The former name of V(decide).
+      let_back: The former name of V(allow_restore).
+      leave: The former name of V(record_recovery).
+      give_up: The former name of V(invalidate_instead).
     required: true
   known:
     description: What is known of the service, from P(atlasdb.timelock.known_so_far#filter).
@@ -138,7 +145,7 @@ options:
     description: The step that failed, and whether its outcome is known.
     type: dict
   chosen:
-    description: The result of the step V(put_back).
+    description: The result of the step V(decide).
     type: dict
   released:
     description: The result of the step that has released the lock.
@@ -181,11 +188,11 @@ turn:
   type: int
 turns_back:
   description: Whether the run rolls back by itself.
-  returned: for O(step=put_back) and O(step=leave)
+  returned: for O(step=decide) and O(step=record_recovery)
   type: bool
 serving:
   description: Null. Only the run's last reading says which nodes serve.
-  returned: for O(step=leave)
+  returned: for O(step=record_recovery)
   type: list
   elements: str
 ended:
@@ -219,7 +226,7 @@ next:
   version_added: 0.5.0
 nodes_down:
   description: For each node that the run has not brought to serve, its own failure, or why it had to wait.
-  returned: for O(step=leave)
+  returned: for O(step=record_recovery)
   type: dict
   version_added: 0.5.0
 set_to:
@@ -319,7 +326,7 @@ way:
   description: How the service is, or was, recovered after a failed step. See
     RV(atlasdb.timelock.handover_check#module:way). With V(elsewhere) the nodes stay held since one that cannot be
     reached may take timestamps from another source, and with V(not_on_record) since the record could not be written.
-  returned: for O(step=put_back) and O(step=leave)
+  returned: for O(step=decide) and O(step=record_recovery)
   type: str
   sample: back
 nodes:
@@ -329,11 +336,11 @@ nodes:
   elements: str
 as_it_was:
   description: Whether the service is as it was before the run.
-  returned: for O(step=leave)
+  returned: for O(step=record_recovery)
   type: bool
 words:
   description: A message that says what the run has done with the failed service.
-  returned: for O(step=leave)
+  returned: for O(step=record_recovery)
   type: str
 step:
   description: The step that a refusal belongs to, if it is not O(step).

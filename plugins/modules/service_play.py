@@ -41,7 +41,7 @@ EXAMPLES = r"""
   atlasdb.timelock.service_play:
     plan: "{{ plan.services[atlasdb_service_name] }}"
   throttle: 4
-  register: timelock_played
+  register: timelock_service_play
 """
 
 RETURN = r"""

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shlex
 import shutil
 import subprocess
@@ -33,8 +34,8 @@ from lab.layout import DEFAULT_VERSION, MANAGERS, POSTGRES
 LOAD_SECONDS = 3
 CALLBACK = {"ANSIBLE_STDOUT_CALLBACK": "atlasdb.timelock.progress"}
 # With the service in front, a line says that the step has ended, and not that it is waited for.
-POINT_OF_NO_RETURN = "users  5/9 "
-FIRST_STEP = " 1/9 "
+POINT_OF_NO_RETURN = r"users  \d+/\d+ Invalidate "
+FIRST_STEP = r" 1/\d+ Prepare "
 MIXED = "mixed"
 KUBERNETES = "kubernetes"
 
@@ -133,7 +134,7 @@ def _play(lab: Lab, playbook: str, *options: str, kill_at: str | None = None) ->
     ) as run:  # fmt: skip
         for line in run.stdout if playbook == "plan" else _without_the_plan(run.stdout):
             _say(line.rstrip())
-            if kill_at and kill_at in line:
+            if kill_at and re.search(kill_at, line):
                 run.kill()
                 return
     if run.returncode or kill_at:
@@ -145,7 +146,7 @@ def _without_the_plan(lines: Iterable[str]) -> Iterator[str]:
     yield "          (plans again)"
     plan, rest = [], iter(lines)
     for line in rest:
-        if FIRST_STEP in line:
+        if re.search(FIRST_STEP, line):
             yield line
             yield from rest
             return

@@ -2,43 +2,45 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps with which abort.yml puts a service back. They decide as a run does whose stop has failed."""
+"""The steps with which abort.yml restores a service. They decide as a run does whose stop has failed."""
 
 from __future__ import annotations
+
+from dataclasses import replace
 
 from ..planning.course import NEW_LIST, WAS_PUT_BACK
 from ..refusal import Refusal
 from .checks.migration import proofs_of_nodes
 from .coordinator import Coordinator, release, update_record
-from .failure.decision import PUT_BACK
+from .failure.decision import RESTORE
 from .failure.messages import describe_left
-from .failure.recover import put_back
-from .results import Decision, Released
+from .failure.recover import decide
+from .results import Decision, Failure, Released
 from .standing import prove_gone, sides_to_record
-from .step_input import Failure, Given
+from .step_input import StepInput
 
 _STOP = "quiet_stop"
 
 
-def go_back(caller: Coordinator, given: Given) -> Decision:
-    """Require that the held nodes are gone, and that the service can be put back. Name the ``nodes`` to start."""
-    known = given.known
+def check_restorable(caller: Coordinator, inputs: StepInput) -> Decision:
+    """Require that the held nodes are gone, and that the service can be restored. Name the ``nodes`` to start."""
+    context = inputs.context
     with caller.as_part_of(_STOP):
-        prove_gone(given)
-    chosen = put_back(caller, given._replace(failure=Failure(step=_STOP)))
-    if chosen.way != PUT_BACK:
-        why = describe_left(chosen.way, known.nodes, given.stopped, []).words
+        prove_gone(inputs)
+    decision = decide(caller, replace(inputs, failure=Failure(step=_STOP)))
+    if decision.way != RESTORE:
+        why = describe_left(decision.way, context.nodes, inputs.offline, []).words
         raise Refusal("plan-stale", f"The service is not as it was planned: {why}.", "See what its status is now.")
-    if known.direction != NEW_LIST:
-        update_record(caller, known, sides_to_record(given, chosen.nodes, known.origin))
-    return chosen
+    if context.direction != NEW_LIST:
+        update_record(caller, context, sides_to_record(inputs, decision.nodes, context.origin))
+    return decision
 
 
-def back_report(caller: Coordinator, given: Given) -> Released:
-    """Require that every node is back, then record that nothing is unfinished and release the lock."""
-    known = given.known
+def abort_report(caller: Coordinator, inputs: StepInput) -> Released:
+    """Require that every node is restored, then record that nothing is unfinished and release the lock."""
+    context = inputs.context
     with caller.as_part_of("go_back"):
-        proofs_of_nodes(known.nodes, given.put_back)
-    if known.direction == NEW_LIST:
-        return release(caller, known, {"new_list": None})
-    return release(caller, known, {"unfinished": False, "outcome": WAS_PUT_BACK})
+        proofs_of_nodes(context.nodes, inputs.put_back)
+    if context.direction == NEW_LIST:
+        return release(caller, context, {"new_list": None})
+    return release(caller, context, {"unfinished": False, "outcome": WAS_PUT_BACK})

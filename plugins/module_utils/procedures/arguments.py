@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Any, TypedDict
+from typing import TypedDict
 
 from ..look import NodeLook
 from ..planning.checks.client_migration import AUTOMATED
@@ -20,19 +20,16 @@ from ..refusal import Refusal
 from ..run.operation import Result
 from ..stores.clients.poolers import GROUP as POOLERS, HostProbe
 from ..stores.clients.sessions import HOSTS, STORE
-from .results import Intent, Lock
-
-Variables = Mapping[str, Any]
-"""The variables of a host, with what its tasks have registered."""
+from .results import OF_NODES, RECORDS, VARIABLES, FirstStart, Intent, Lock, ReadBack, Variables
 
 
 class Settings(TypedDict, total=False):
-    """The keys of the role's ``timelock_settings`` that are read here. All of them are passed on to given.Known."""
+    """The keys of the role's ``timelock_settings`` that are read here. All of them go into the ServiceContext."""
 
     service: str
     nodes: list[str]
     direction: str
-    way: str | None
+    procedure: str | None
     view: Result
     other_clients: list[str]
     start_together: bool
@@ -41,37 +38,37 @@ class Settings(TypedDict, total=False):
     idle_seconds: float
 
 
-OF_COORDINATOR = {
-    "lock": "timelock_lock",
-    "quiet": "timelock_quiet",
-    "read": "timelock_bound",
-    "forwarded": "timelock_forwarded",
-    "invalidated": "timelock_invalidated",
-    "restored": "timelock_restored",
-    "read_back": "timelock_read_back",
-    "failure": "timelock_failure",
-    "chosen": "timelock_chosen",
-    "let_in": "timelock_let_in",
-    "released": "timelock_released",
-}
-"""For each option of handover_step, the variable in which the role keeps it."""
-
-
-def registered_options(settings: Settings, nodes: Sequence[Variables], others: Iterable[Variables]) -> Result:
-    """The options of handover_step, as the role has registered them. ``others`` are the wave's other nodes."""
-    coordinator, known, results = nodes[0], known_so_far(settings, nodes), node_results(settings, nodes)
-    plan = ServicePlan.of(known["plan"])
+def gather_arguments(settings: Settings, nodes: Sequence[Variables], others: Iterable[Variables]) -> Result:
+    """Return the arguments of StepInput, as the role has registered them. ``others`` are the wave's other nodes."""
+    coordinator, context = nodes[0], known_so_far(settings, nodes)
+    plan = ServicePlan.of(context["plan"])
     if plan.in_the_way.get("sessions"):
-        known["logins_in_wave"] = _logins_in(known["kvs"].get("database"), others)
-    stops = dict(zip(plan.nodes_to_stop, results["stopped"]))
+        context["logins_in_wave"] = _logins_in(context["kvs"].get("database"), others)
+    results: Result = {name: coordinator.get(VARIABLES[name]) for name in RECORDS}
+    results.update(_gather_from_nodes(settings, nodes))
+    stops = _stops_by_node(settings, nodes, plan)
     stops.update({node: _as_confirmed(stop) for node, stop in stops.items() if node in plan.confirmed_down})
-    return {
-        **{option: coordinator.get(variable) for option, variable in OF_COORDINATOR.items()},
-        **results["all"],
-        "stopped": [stops.get(name, stop) for name, stop in zip(settings["nodes"], results["all"]["stopped"])],
-        "known": known,
-        "serving": coordinator.get("timelock_serving") or coordinator.get("timelock_serving_first"),
-    }
+    results["offline"] = [stops.get(name, stop) for name, stop in zip(settings["nodes"], results["offline"])]
+    # A rollback has answered the failure, which its first step still finds among the variables.
+    if not coordinator.get("timelock_has_failed"):
+        results["failure"] = None
+    return {**results, "context": context}
+
+
+def _gather_from_nodes(settings: Settings, nodes: Sequence[Variables]) -> dict[str, list[Result]]:
+    """Return each result of the role atlasdb by its name, as a list in the order of the ``nodes``."""
+    results = {name: [node.get(VARIABLES[name], {}) for node in nodes] for name in OF_NODES}
+    # The first nodes skip the task that starts the others, and Ansible registers that in place of their start.
+    firsts = nodes[0].get("timelock_first_start", {}).get("starts", {})
+    results["online"] = [firsts.get(name, start) for name, start in zip(settings["nodes"], results["online"])]
+    results["probed"] = [_serving_state(probe, node) for probe, node in zip(results["probed"], nodes)]
+    return results
+
+
+def _stops_by_node(settings: Settings, nodes: Sequence[Variables], plan: ServicePlan) -> dict[str, Result]:
+    """Return the result of each node that has to stop: that of its stop, or of the hook that has failed before it."""
+    by_name = dict(zip(settings["nodes"], nodes))
+    return {name: by_name[name].get("atlasdb_offline") or _failed_hook(by_name[name]) for name in plan.nodes_to_stop}
 
 
 def _as_confirmed(stop: Result) -> Result:
@@ -93,15 +90,15 @@ def _look(node: Variables) -> NodeLook:
 def known_so_far(settings: Settings, nodes: Sequence[Variables]) -> Result:
     """The service's ``settings``, and what its preparation has found out until now. Holds the store's password.
 
-    ``nodes`` are the variables of its nodes, the coordinator's first. A service may fail at any point, and is then put
-    back with what is known by then.
+    ``nodes`` are the variables of its nodes, the coordinator's first. A service may fail at any point, and is then
+    restored with what is known by then.
     """
     coordinator = nodes[0]
     planned, locked = _plan(settings, coordinator), coordinator.get("timelock_lock", {})
     lock = Lock.of(locked)
     plan = ServicePlan.of(planned)
     probes = [_look(node) for node in nodes]
-    known: Result = {
+    context: Result = {
         **settings,
         "plan": planned,
         "namespace": plan.namespace,
@@ -112,17 +109,26 @@ def known_so_far(settings: Settings, nodes: Sequence[Variables]) -> Result:
         "kvs": next((facts["kvs"] for facts in probes if facts.get("kvs")), {}),
         "obeyed_epoch": max((facts.get("probe", {}).get("epoch") or {}).get("epoch", 0) for facts in probes),
         "epoch": lock.epoch,
-        "idle": (coordinator.get("timelock_intent") or coordinator.get("timelock_given_up") or {}).get("idle"),
+        "idle": _idle_period(coordinator),
     }
     if "epoch" in locked:
         operator = f"{lock.holder['user']}@{lock.holder['host']}"
-        known["run"] = {"operator": operator, **{key: known[key] for key in ("run_id", "epoch", "playbook")}}
-    staged = coordinator.get("timelock_staged", {})
+        context["run"] = {"operator": operator, **{key: context[key] for key in ("run_id", "epoch", "playbook")}}
+    staged = coordinator.get("timelock_all_staged", {})
     if "at" in staged and not staged.get("failed"):
         seen = Intent.of(coordinator["timelock_intent"]).document.get("sessions_seen", [])
         stops = [node.get("atlasdb_offline", {}) for node in nodes]
-        known.update(_session_rules(settings, plan, seen), down_since=staged["at"] + served_for(stops))
-    return known
+        context.update(_session_rules(settings, plan, seen), down_since=staged["at"] + served_for(stops))
+    return context
+
+
+def _idle_period(coordinator: Variables) -> Result | None:
+    """Return the idle period that is under way. An automatic rollback goes on with that of the failed start."""
+    if intent := coordinator.get("timelock_intent"):
+        return Intent.of(intent).idle
+    first_attempt = coordinator.get("timelock_first_attempt") or {}
+    first_start, read_back = first_attempt.get("timelock_first_start"), first_attempt.get("timelock_read_back")
+    return FirstStart.of(first_start).idle or ReadBack.of(read_back).idle
 
 
 def _is_fenced(settings: Settings, plan: ServicePlan) -> bool:
@@ -147,7 +153,7 @@ def _first_nodes(settings: Settings, plan: ServicePlan) -> Sequence[str]:
 
     All start together in a rollback, and where a node has served so before: one that fails keeps no other down.
     """
-    migrates_itself = settings.get("direction") == MIGRATE and settings.get("way") == AUTOMATED
+    migrates_itself = settings.get("direction") == MIGRATE and settings.get("procedure") == AUTOMATED
     is_tried = plan.resuming and (plan.renamed if plan.todo == RENAME else plan.has_served)
     if (settings.get("start_together") or is_tried or plan.renames_back) and not migrates_itself:
         return settings["nodes"]
@@ -179,27 +185,20 @@ def _session_rules(settings: Settings, plan: ServicePlan, seen: Sequence[str]) -
 
 
 def node_results(settings: Settings, nodes: Sequence[Variables]) -> Result:
-    """The results of each task of the role atlasdb, as lists in the order of the ``nodes``; see the filter's RETURN."""
-    coordinator = nodes[0]
-    plan = ServicePlan.of(_plan(settings, coordinator))
-    by_name = dict(zip(settings["nodes"], nodes))
-    to_stop = [by_name[name] for name in plan.nodes_to_stop]
-    results = _results(to_stop)
-    results["stopped"] = [stop or _failed_hook(node) for stop, node in zip(results["stopped"], to_stop)]
-    of_all = _results(nodes)
-    started = [node.get("atlasdb_online", {}) for node in nodes]
-    first = len(_first_nodes(settings, plan))
-    # The first nodes skip the task that starts the others, and Ansible registers that in place of their start.
-    firsts = coordinator.get("timelock_serving_first", {}).get("starts", {})
-    of_all["started"] = [firsts.get(name, start) for name, start in zip(settings["nodes"], started)]
-    of_all["sights"] = [_serving_state(node) for node in nodes]
-    ages = [age(proof["taken"]) for stop in results["stopped"] for proof in stop.get("proofs", [])]
+    """Return the results of the ``nodes`` under the keys that the filter node_results has offered; see its RETURN."""
+    plan = ServicePlan.of(_plan(settings, nodes[0]))
+    of_all = _gather_from_nodes(settings, nodes)
+    of_all["stopped"], of_all["started"], of_all["sights"] = map(of_all.pop, ("offline", "online", "probed"))
+    positions = [settings["nodes"].index(name) for name in plan.nodes_to_stop]
+    stops = list(_stops_by_node(settings, nodes, plan).values())
+    starts, first = [node.get("atlasdb_online", {}) for node in nodes], len(_first_nodes(settings, plan))
     return {
-        **results,
-        "started_first": started[:first],
-        "started_later": started[first:],
+        **{key: [of_all[key][at] for at in positions] for key in ("staged", "configured", "put_back", "tried")},
+        "stopped": stops,
+        "started_first": starts[:first],
+        "started_later": starts[first:],
         "all": of_all,
-        "proof_age": max(ages, default=0),
+        "proof_age": max((age(proof["taken"]) for stop in stops for proof in stop.get("proofs", [])), default=0),
     }
 
 
@@ -211,27 +210,13 @@ def _failed_hook(variables: Variables) -> Result:
     return Refusal("hook-failed", f"atlasdb_before_stop_tasks failed: {failure['msg'].rstrip('.')}.").result()
 
 
-def _serving_state(variables: Variables) -> Result:
-    """Whether a node ``serves`` by its last probe between two turns, and its ``state``; or why that probe failed."""
-    seen = variables.get("atlasdb_seen", {})
-    if "process" not in seen:
-        return dict(seen)
-    node = Node.of({"name": "", "look": {"probe": seen, "ports": variables["atlasdb_look"].get("ports")}})
-    state = seen["health"]["detail"] if node.running and node.healthy is False else seen["manager_state"]
+def _serving_state(probe: Result, variables: Variables) -> Result:
+    """Return whether a node ``serves`` by its last ``probe``, and its ``state``; or why that probe has failed."""
+    if "process" not in probe:
+        return dict(probe)
+    node = Node.of({"name": "", "look": {"probe": probe, "ports": variables["atlasdb_look"].get("ports")}})
+    state = probe["health"]["detail"] if node.running and node.healthy is False else probe["manager_state"]
     return {"serves": node.serves, "state": state, "node": NodeState.of(node)._asdict()}
-
-
-_REGISTERED = {
-    "staged": "atlasdb_staged",
-    "stopped": "atlasdb_offline",
-    "configured": "atlasdb_configured",
-    "put_back": "atlasdb_put_back",
-    "tried": "atlasdb_tried",
-}
-
-
-def _results(nodes: Sequence[Variables]) -> Result:
-    return {what: [node.get(variable, {}) for node in nodes] for what, variable in _REGISTERED.items()}
 
 
 def store_host_probes(

@@ -14,51 +14,51 @@ from .checks.start_proofs import Evidence
 from .coordinator import Coordinator, ask_timelock, await_store, lock_arguments, prove_offline, seconds_down
 from .leave_namespace import idle_from_now, read_store_to_watch
 from .migrate import let_start, restart_first
-from .results import FirstStart, MayMigrateItself
+from .results import FirstStart, ReadBackWithFirstHandover
 from .standing import taking_part
-from .step_input import Given
+from .step_input import StepInput
 
 
-def let_migrate(caller: Coordinator, given: Given) -> MayMigrateItself:
+def let_migrate(caller: Coordinator, inputs: StepInput) -> ReadBackWithFirstHandover:
     """Record that a client may now invalidate the store itself, provided that the collection could do so.
 
     The service can be put back until this step. The client pings TimeLock, invalidates its store and fast-forwards, in
     this order. TimeLock is above TS already, so no timestamp goes back even if the client does less. The client's node
     needs ``first_handover`` to start.
     """
-    known, before, found = given.known, given.bound.store, caller.begin(MayMigrateItself())
-    found.proofs = prove_offline(caller, given)
-    fresh = ask_timelock(caller, known, kvs_identity=before["identity"], **lock_arguments(known))
+    context, before, found = inputs.context, inputs.bound.store, caller.begin(ReadBackWithFirstHandover())
+    found.proofs = prove_offline(caller, inputs)
+    fresh = ask_timelock(caller, context, kvs_identity=before["identity"], **lock_arguments(context))
     found.fresh_timestamp, found.leader = fresh["fresh_timestamp"], fresh["leader"]
     # The store is read again, since the sessions were checked at a later position than TS was read at.
-    found.store = read_store_to_watch(caller, known, fresh)
+    found.store = read_store_to_watch(caller, context, fresh)
     found.idle = idle_from_now(fresh, found.store)
-    require_within_limit(given.plan, seconds_down(known), known.window_limit)
-    plan = given.plan._replace(nodes=taking_part(given, known.nodes))
-    start = prove_may_migrate_itself(plan, Evidence.of(known, found, fresh["timelock_proof"]), before)
-    found.nodes = let_start(caller, given, {"own_migration": True})
+    require_within_limit(inputs.plan, seconds_down(context), context.window_limit)
+    plan = inputs.plan._replace(nodes=taking_part(inputs, context.nodes))
+    start = prove_may_migrate_itself(plan, Evidence.of(context, found, fresh["timelock_proof"]), before)
+    found.nodes = let_start(caller, inputs, {"own_migration": True})
     found.first_handover, found.accepted_unproven = start
     found.timelock_proof = fresh["timelock_proof"]
     return found
 
 
-def open_for_client(caller: Coordinator, given: Given) -> None:
+def open_for_client(caller: Coordinator, inputs: StepInput) -> None:
     """Open a store that a rollback has closed. After ``let_migrate`` no node is put back, so none finds it open."""
-    known, allowed = given.known, given.may_migrate
+    context, allowed = inputs.context, inputs.read_back
     if allowed.store["guarded"]:
         timestamp_open(
-            caller, kvs=known.kvs, expected_bound=given.bound.ts, nodes=taking_part(given, known.nodes),
+            caller, kvs=context.kvs, expected_bound=inputs.bound.ts, nodes=taking_part(inputs, context.nodes),
             offline_proofs=allowed.proofs, timelock_proof=allowed.timelock_proof,
-            accept_unproven=known.accept_unproven, max_proof_age=known.max_proof_age,
+            accept_unproven=context.accept_unproven, max_proof_age=context.max_proof_age,
         )  # fmt: skip
 
 
-def migrated(caller: Coordinator, given: Given) -> FirstStart:
+def migrated(caller: Coordinator, inputs: StepInput) -> FirstStart:
     """Wait until the first node serves on TimeLock and has invalidated the store. The invalidation is checked later."""
-    known, first = given.known, restart_first(caller, given)
+    context, first = inputs.context, restart_first(caller, inputs)
     if first.next:
         return first
-    first.store = await_store(caller, known, lambda store: store["state"] != ACTIVE)
-    timestamp_info(caller, kvs=known.kvs, await_standbys=True)
-    first.fresh_timestamp = ask_timelock(caller, known)["fresh_timestamp"]
+    first.store = await_store(caller, context, lambda store: store["state"] != ACTIVE)
+    timestamp_info(caller, kvs=context.kvs, await_standbys=True)
+    first.fresh_timestamp = ask_timelock(caller, context)["fresh_timestamp"]
     return first

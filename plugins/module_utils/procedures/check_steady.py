@@ -11,16 +11,16 @@ import time
 from ..planning.node_state import NodeState
 from ..planning.outputs.steadiness import check_all_serve
 from .coordinator import Coordinator
-from .step_input import Given
+from .step_input import StepInput
 
 
-def watch(caller: Coordinator, given: Given) -> None:
+def watch(caller: Coordinator, inputs: StepInput) -> None:
     """Wait until the nodes should have served for timelock_steady_seconds."""
-    time.sleep(max(0.0, given.released.ended + given.known.steady_seconds - time.time()))
+    time.sleep(max(0.0, inputs.released.ended + inputs.context.steady_seconds - time.time()))
 
 
-def steady(caller: Coordinator, given: Given) -> None:
+def steady(caller: Coordinator, inputs: StepInput) -> None:
     """Refuse unless every node serves still, and has not been restarted."""
-    states = {node: NodeState(**sight.get("node", {})) for node, sight in zip(given.known.nodes, given.sights)}
-    if wrong := check_all_serve(states, given.known.steady_seconds):
+    states = {node: NodeState(**probe.get("node", {})) for node, probe in zip(inputs.context.nodes, inputs.probed)}
+    if wrong := check_all_serve(states, inputs.context.steady_seconds):
         raise wrong

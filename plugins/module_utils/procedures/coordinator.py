@@ -24,7 +24,7 @@ from ..stores.interface import STORE_AWAY
 from ..stores.record import Document
 from .results import Released, SomeResult, StepResult
 from .standing import prove_gone
-from .step_input import Given, Known
+from .step_input import ServiceContext, StepInput
 
 _FIRST_PAUSE_SECONDS, _LAST_PAUSE_SECONDS = 0.5, 2.0
 
@@ -32,7 +32,7 @@ _FIRST_PAUSE_SECONDS, _LAST_PAUSE_SECONDS = 0.5, 2.0
 class Coordinator(Caller):
     """Passes a step's calls on to the caller of its ``task``. Of those that change something, only its one ``effect``.
 
-    A store that is away is waited for, for ``patience`` seconds in all. Its restart has cut off every client, so a
+    A store that is away is waited for, for ``store_timeout`` seconds in all. Its restart has cut off every client, so a
     forgotten one then gets ``reconnect_seconds`` to show its session again.
     """
 
@@ -40,7 +40,7 @@ class Coordinator(Caller):
         super().__init__(task.check_mode)
         self._task = task
         self._effect = effect
-        self.patience = 0.0
+        self.store_timeout = 0.0
         self.reconnect_seconds = 0.0
         self.part_of: str | None = None
         self.changed = False
@@ -50,13 +50,13 @@ class Coordinator(Caller):
     def perform(self, call: Call) -> Result:
         if call.module in EFFECTS and call.module != self._effect:
             raise ValueError(f"{call.module} is not the effect of this step")
-        came = self._patiently(call._replace(step=self.part_of))
+        came = self._retry_while_unavailable(call._replace(step=self.part_of))
         if not went_wrong(came):
             self.changed = self.changed or bool(came.get("changed"))
             self.diffs += [came["diff"]] if came.get("diff") else []
         return came
 
-    def _patiently(self, call: Call) -> Result:
+    def _retry_while_unavailable(self, call: Call) -> Result:
         """Each effect reads first and is conditional, so it may be repeated. A lost answer stays unknown till then."""
         lost: Result = {}
         pause, was_away = _FIRST_PAUSE_SECONDS, False
@@ -69,11 +69,11 @@ class Coordinator(Caller):
                 if call.module == kvs_sessions_info.__name__:
                     was_away = False
                     continue
-            if not is_away or self.patience <= 0:
+            if not is_away or self.store_timeout <= 0:
                 return {**came, **lost} if went_wrong(came) else came
             was_away = True
             lost = {"fate_unknown": True} if came.get("fate_unknown") else lost
-            self.patience -= time.monotonic() - began + pause
+            self.store_timeout -= time.monotonic() - began + pause
             time.sleep(pause)
             pause = min(2 * pause, _LAST_PAUSE_SECONDS)
 
@@ -97,73 +97,76 @@ class Coordinator(Caller):
         self.part_of = None
 
 
-def prove_offline(caller: Caller, given: Given) -> list[Result]:
+def prove_offline(caller: Caller, inputs: StepInput) -> list[Result]:
     """The proofs that every node is held and gone, and that nobody else has a session. Refuses without them."""
-    return prove_gone(given) + prove_alone(caller, given)
+    return prove_gone(inputs) + prove_alone(caller, inputs)
 
 
-def prove_alone(caller: Caller, given: Given) -> list[Result]:
+def prove_alone(caller: Caller, inputs: StepInput) -> list[Result]:
     """The proof, if available, that no other client has a session at the store. Refuses if one has."""
-    found = read_sessions(caller, given, refuse=given.known.outage.all_are_down)
-    if found["sessions"] and _may_be_on_old_namespace(caller, given.known):
-        found = read_sessions(caller, given, refuse=True)
+    found = read_sessions(caller, inputs, refuse=inputs.context.outage.all_are_down)
+    if found["sessions"] and _may_be_on_old_namespace(caller, inputs.context):
+        found = read_sessions(caller, inputs, refuse=True)
     return [found["proof"]] if found["proof"] else []
 
 
-def read_sessions(caller: Caller, given: Given, refuse: bool) -> Result:
+def read_sessions(caller: Caller, inputs: StepInput, refuse: bool) -> Result:
     """Return the result of kvs_sessions_info, once the sessions of the stopped nodes have had time to end."""
-    known = given.known
+    context = inputs.context
     return kvs_sessions_info(
-        caller, kvs=known.kvs, ignore_sessions=known.ignore_sessions, host_looks=given.host_looks,
-        known_clients=known.other_clients, wait=known.session_wait,
-        seen_before=bool(known.prepared and known.prepared.all_were_seen), refuse=refuse,
-        accept_unproven=known.accept_unproven, view=known.plan.view or None, **lock_arguments(known),
+        caller, kvs=context.kvs, ignore_sessions=context.ignore_sessions, host_looks=inputs.host_looks,
+        known_clients=context.other_clients, wait=context.session_wait,
+        seen_before=bool(context.prepared and context.prepared.all_were_seen), refuse=refuse,
+        accept_unproven=context.accept_unproven, view=context.plan.view or None, **lock_arguments(context),
     )  # fmt: skip
 
 
-def _may_be_on_old_namespace(caller: Caller, known: Known) -> bool:
+def _may_be_on_old_namespace(caller: Caller, context: ServiceContext) -> bool:
     """Return whether a rename has stopped every node that it reaches, and nobody is seen to use the new namespace.
 
     An absent node had leave to start there. Only the namespace's own movement shows that a session is not of the old
     one. Even an idle client takes a timestamp within timelock_idle_seconds.
     """
-    plan = known.plan
-    if known.direction != RENAME or len(plan.nodes_to_stop) + len(plan.absent) < len(plan.nodes):
+    plan = context.plan
+    if context.direction != RENAME or len(plan.nodes_to_stop) + len(plan.absent) < len(plan.nodes):
         return False
-    before = ask_timelock(caller, known)
-    return not ask_timelock(caller, known, moved_since=before, moved_seconds=known.idle_seconds)["moved"]
+    before = ask_timelock(caller, context)
+    return not ask_timelock(caller, context, moved_since=before, moved_seconds=context.idle_seconds)["moved"]
 
 
-def ask_timelock(caller: Caller, known: Known, namespace: str | None = None, **more: Any) -> Result:
+def ask_timelock(caller: Caller, context: ServiceContext, namespace: str | None = None, **more: Any) -> Result:
     """The result of timelock_info, with a fresh timestamp of the service's ``namespace``."""
-    return timelock_info(caller, namespace=namespace or known.namespace, fresh_timestamp=True, **more, **known.timelock)
+    namespace = namespace or context.namespace
+    return timelock_info(caller, namespace=namespace, fresh_timestamp=True, **more, **context.timelock)
 
 
-def await_store(caller: Caller, known: Known, has_come: Callable[[Result], bool]) -> Result:
+def await_store(caller: Caller, context: ServiceContext, has_come: Callable[[Result], bool]) -> Result:
     """Poll the store until ``has_come`` is true of it. Returns its state, even if the started client was too slow."""
     for _second in range(15):
-        store = timestamp_info(caller, kvs=known.kvs)
+        store = timestamp_info(caller, kvs=context.kvs)
         if has_come(store):
             return store
         time.sleep(1)
-    return timestamp_info(caller, kvs=known.kvs)
+    return timestamp_info(caller, kvs=context.kvs)
 
 
-def update_record(caller: Caller, known: Known, changes: Document, state: str = "noted", **more: Any) -> Result:
+def update_record(
+    caller: Caller, context: ServiceContext, changes: Document, state: str = "noted", **more: Any
+) -> Result:
     """Write ``changes`` into the service's record, and return it."""
-    return handover_record(caller, kvs=known.kvs, state=state, changes=changes, **lock_arguments(known), **more)
+    return handover_record(caller, kvs=context.kvs, state=state, changes=changes, **lock_arguments(context), **more)
 
 
-def release(caller: Caller, known: Known, end: Document, kvs_identity: Identity | None = None) -> Released:
+def release(caller: Caller, context: ServiceContext, end: Document, kvs_identity: Identity | None = None) -> Released:
     """Record how the run has ended, and release the lock. The store must be that of ``kvs_identity``, if given."""
-    return Released.of(update_record(caller, known, end, "released", kvs_identity=kvs_identity))
+    return Released.of(update_record(caller, context, end, "released", kvs_identity=kvs_identity))
 
 
-def lock_arguments(known: Known) -> dict[str, Any]:
+def lock_arguments(context: ServiceContext) -> dict[str, Any]:
     """The arguments that attribute an effect or a proof to this run and its lock."""
-    return {"service": known.service, "run_id": known.run_id, "epoch": known.epoch}
+    return {"service": context.service, "run_id": context.run_id, "epoch": context.epoch}
 
 
-def seconds_down(known: Known) -> float:
+def seconds_down(context: ServiceContext) -> float:
     """Seconds since the files were staged, when the window began."""
-    return time.time() - known.outage.down_since
+    return time.time() - context.outage.down_since

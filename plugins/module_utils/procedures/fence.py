@@ -14,26 +14,26 @@ from .checks.migration import are_young
 from .coordinator import Coordinator
 from .results import NodeProofs
 from .standing import prove_gone, taking_part
-from .step_input import Given, Known
+from .step_input import ServiceContext, StepInput
 
 
-def gone(caller: Coordinator, given: Given) -> NodeProofs:
+def gone(caller: Coordinator, inputs: StepInput) -> NodeProofs:
     """Require that every node is held and gone."""
-    proofs = prove_gone(given)
-    return NodeProofs(proofs=proofs, young=are_young(proofs, given.known.max_proof_age))
+    proofs = prove_gone(inputs)
+    return NodeProofs(proofs=proofs, young=are_young(proofs, inputs.context.max_proof_age))
 
 
-def shut_out(caller: Coordinator, given: Given) -> None:
+def shut_out(caller: Coordinator, inputs: StepInput) -> None:
     """Cut off any unknown client, with the timestamps in its memory. TS, read next, is above all that it wrote."""
-    proofs = {"nodes": taking_part(given, given.plan.nodes_to_stop), "node_proofs": prove_gone(given)}
-    _set_login(caller, given.known, "disabled", max_proof_age=given.known.max_proof_age, **proofs)
+    proofs = {"nodes": taking_part(inputs, inputs.plan.nodes_to_stop), "node_proofs": prove_gone(inputs)}
+    _set_login(caller, inputs.context, "disabled", max_proof_age=inputs.context.max_proof_age, **proofs)
 
 
-def let_in(caller: Coordinator, given: Given) -> None:
+def let_in(caller: Coordinator, inputs: StepInput) -> None:
     """Enable the old login, which the embedded configuration carries."""
-    _set_login(caller, given.known, "enabled")
+    _set_login(caller, inputs.context, "enabled")
 
 
-def _set_login(caller: Coordinator, known: Known, state: str, **proofs: Any) -> None:
-    login = cast(Fence, known.plan.fence)["old"]
-    kvs_login(caller, kvs=known.kvs, login=login, state=state, run_id=known.run_id, epoch=known.epoch, **proofs)
+def _set_login(caller: Coordinator, context: ServiceContext, state: str, **proofs: Any) -> None:
+    login = cast(Fence, context.plan.fence)["old"]
+    kvs_login(caller, kvs=context.kvs, login=login, state=state, run_id=context.run_id, epoch=context.epoch, **proofs)

@@ -52,7 +52,7 @@ def _migrated_itself(plan: ServicePlan, params: dict) -> dict:
 
 def _way(plan: ServicePlan, params: dict) -> dict:
     store, expected, raised = (params[key] or {} for key in ("store", "expected", "raised"))
-    lock = Lock.if_succeeded(params["lock"])
+    lock = Lock.of(params["lock"])
     latest = raised if raised.get("failed") else store
     return {"way": decision.decide_by_store(plan, lock, latest, expected, params["starts"])}
 
@@ -64,7 +64,7 @@ def _left(_plan: ServicePlan, params: dict) -> dict:
 
 
 def _retreat(plan: ServicePlan, params: dict) -> dict:
-    lock, planned = Lock.if_succeeded(params["lock"]), plan if params["plan"] else None
+    lock, planned = Lock.of(params["lock"]), plan if params["plan"] else None
     return {"way": decision.decide_by_step(planned, lock, params["step"], params["direction"])}
 
 

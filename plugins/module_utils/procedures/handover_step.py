@@ -12,32 +12,50 @@ import traceback
 from ..refusal import Refusal
 from ..run.operation import Caller, Failed, Result
 from ..stores.interface import STORE_AWAY
-from .arguments import OF_COORDINATOR
 from .coordinator import Coordinator
-from .results import StepResult
-from .step_input import OF_NODES, Given
+from .results import OF_NODES, StepResult
+from .step_input import StepInput
 from .table import TASKS
 
+FORMER_STEPS = {
+    "put_back": "decide",
+    "let_back": "allow_restore",
+    "leave": "record_recovery",
+    "give_up": "invalidate_instead",
+    "go_back": "check_restorable",
+    "back_report": "abort_report",
+}
+"""The choices of ``step`` that earlier releases have offered, each with its present name."""
+
+_OPTIONS = {
+    **{name: name for name in ("turn", "host_looks", "staged", "configured", "tried", "put_back", "lock", "forwarded")},
+    **{name: name for name in ("invalidated", "restored", "read_back", "serving", "failure", "let_in", "released")},
+    "context": "known", "offline": "stopped", "online": "started", "probed": "sights", "idle": "quiet", "bound": "read",
+    "raised": "read_back", "first_start": "serving", "decision": "chosen",
+}  # fmt: skip
+"""The options that releases have offered, by the input that each gives. A new result needs none."""
+
 ARGUMENT_SPEC = {
-    "step": {"type": "str", "required": True, "choices": list(TASKS)},
+    **{option: {"type": "dict"} for option in _OPTIONS.values()},
+    **{_OPTIONS[name]: {"type": "list", "elements": "dict"} for name in (*OF_NODES, "host_looks") if name in _OPTIONS},
     "turn": {"type": "int"},
-    **{name: {"type": "list", "elements": "dict"} for name in OF_NODES},
-    **{name: {"type": "dict"} for name in ("known", "serving", *OF_COORDINATOR)},
+    "step": {"type": "str", "required": True, "choices": [*TASKS, *FORMER_STEPS]},
 }
 
 
-def handover_step(options: Result, task_caller: Caller) -> Result:
-    """Take the step that the ``options`` name; see the module's RETURN."""
-    task = TASKS[options["step"]]
+def handover_step(options: Result, task_caller: Caller, registered: Result | None = None) -> Result:
+    """Take the step that the ``options`` name, and return its result. They override what the role ``registered``."""
+    task = TASKS[FORMER_STEPS.get(options["step"], options["step"])]
     caller = Coordinator(task_caller, task.effect)
     steady_seconds = 0.0
     try:
-        given = Given.of(options)
-        steady_seconds = given.known.steady_seconds
+        overrides = {name: options[option] for name, option in _OPTIONS.items() if option in options}
+        inputs = StepInput.of({**(registered or {}), **overrides})
+        steady_seconds = inputs.context.steady_seconds
         # A step that has failed for want of the store has waited for it already.
-        caller.patience = 0.0 if given.failure.code == STORE_AWAY else given.known.store_timeout
-        caller.reconnect_seconds = float(given.known.session_wait)
-        result = vars(task.take(caller, given) or StepResult())
+        caller.store_timeout = 0.0 if inputs.failure.code == STORE_AWAY else inputs.context.store_timeout
+        caller.reconnect_seconds = float(inputs.context.session_wait)
+        result = (task.take(caller, inputs) or StepResult()).as_dict()
     except Exception as error:
         result = {**caller.so_far.filled_in(), **_failure(options["step"], error)}
     more = {key: value for key, value in (("step", caller.part_of), ("diff", caller.diffs)) if value}

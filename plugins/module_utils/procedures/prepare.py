@@ -23,90 +23,90 @@ from .checks.migration import require_planned, require_timelock_above
 from .checks.rollback import require_same_procedure
 from .coordinator import Coordinator, ask_timelock, update_record
 from .leave_namespace import highest_of_namespaces, idle_period
-from .results import Intent, Lock, Staged
+from .results import AllStaged, Intent, Lock
 from .rolling import prepare_list
 from .standing import leave_for_goal, proofs_of, sides_at_lock, sides_to_record, taking_part
-from .step_input import Given, Known, Part
+from .step_input import Part, ServiceContext, StepInput
 
 
-def lock(caller: Coordinator, given: Given) -> Lock:
+def lock(caller: Coordinator, inputs: StepInput) -> Lock:
     """Take the service's lock, unless the plan that was just made anew refuses anything."""
-    known, record = given.known, given.plan.record or {}
-    require_planned(given.plan)
-    _require_others_gone(caller, known)
+    context, record = inputs.context, inputs.plan.record or {}
+    require_planned(inputs.plan)
+    _require_others_gone(caller, context)
     # A rolling restart on TimeLock needs no proof before it starts a node, even one that was held.
-    sides = leave_for_goal(given)["sides"] if known.direction == NEW_LIST else sides_at_lock(given.plan)
+    sides = leave_for_goal(inputs)["sides"] if context.direction == NEW_LIST else sides_at_lock(inputs.plan)
     taken = update_record(
-        caller, known, {}, "taken", take_over=known.take_over, obeyed_epoch=known.obeyed_epoch,
+        caller, context, {}, "taken", take_over=context.take_over, obeyed_epoch=context.obeyed_epoch,
         planned_epoch=record.get("epoch", 0), sides=sides, planned_sides=record.get("sides"),
     )  # fmt: skip
     return Lock.of(taken)
 
 
-def _require_others_gone(caller: Coordinator, known: Known) -> None:
+def _require_others_gone(caller: Coordinator, context: ServiceContext) -> None:
     """Refuse while the nodes still serve, if sessions or locks of others that the plan has found do not go."""
     in_the_way: dict[str, object] = {
-        what: [one for one in ones if one["user"] not in known.logins_in_wave]
-        for what, ones in known.plan.in_the_way.items()
+        what: [one for one in ones if one["user"] not in context.logins_in_wave]
+        for what, ones in context.plan.in_the_way.items()
     }
     if any(in_the_way.values()):
         kvs_sessions_info(
-            caller, kvs=known.kvs, ignore_sessions=known.ignore_sessions, view=known.plan.view,
-            in_the_way=in_the_way, wait=known.session_wait, refuse=True,
+            caller, kvs=context.kvs, ignore_sessions=context.ignore_sessions, view=context.plan.view,
+            in_the_way=in_the_way, wait=context.session_wait, refuse=True,
         )  # fmt: skip
 
 
-def prepare(caller: Coordinator, given: Given) -> Intent:
+def prepare(caller: Coordinator, inputs: StepInput) -> Intent:
     """Record the intent, try the store and TimeLock, and give the nodes their ``parts``."""
-    known, intent = given.known, caller.begin(Intent())
-    if not given.plan.turns_around:
-        require_same_procedure(given.lock.document if given.lock else {}, known.direction)
-    if given.plan.todo == GO_BACK:
-        _prepare_to_go_back(caller, given, intent)
+    context, intent = inputs.context, caller.begin(Intent())
+    if not inputs.plan.turns_around:
+        require_same_procedure(inputs.lock.document, context.direction)
+    if inputs.plan.todo == GO_BACK:
+        _prepare_to_go_back(caller, inputs, intent)
     else:
-        (prepare_list if known.direction == NEW_LIST else _prepare_outage)(caller, given, intent)
-    intent.parts = {node: _part_of(node, known)._asdict() for node in known.nodes}
+        (prepare_list if context.direction == NEW_LIST else _prepare_outage)(caller, inputs, intent)
+    intent.parts = {node: _part_of(node, context)._asdict() for node in context.nodes}
     return intent
 
 
-def _prepare_to_go_back(caller: Coordinator, given: Given, intent: Intent) -> None:
+def _prepare_to_go_back(caller: Coordinator, inputs: StepInput, intent: Intent) -> None:
     """The intent on record stays that of the unfinished run. The namespace that a service is to stay on is checked."""
-    known = given.known
-    changes: Document = {"aborted": True, **_bound_before(given.plan), **sides_to_record(given)}
-    changes.update(_fenced_service(known))
-    intent.document = update_record(caller, known, {} if known.direction == NEW_LIST else changes)["document"]
-    if known.direction in (REVERSE, RENAME):
-        require_timelock_above(given.plan, ask_timelock(caller, known, known.left_namespace)["fresh_timestamp"])
+    context = inputs.context
+    changes: Document = {"aborted": True, **_bound_before(inputs.plan), **sides_to_record(inputs)}
+    changes.update(_fenced_service(context))
+    intent.document = update_record(caller, context, {} if context.direction == NEW_LIST else changes)["document"]
+    if context.direction in (REVERSE, RENAME):
+        require_timelock_above(inputs.plan, ask_timelock(caller, context, context.left_namespace)["fresh_timestamp"])
 
 
-def _prepare_outage(caller: Coordinator, given: Given, intent: Intent) -> None:
+def _prepare_outage(caller: Coordinator, inputs: StepInput, intent: Intent) -> None:
     """TimeLock creates a namespace on the first request, so the record must show that a leftover one is this service's.
 
     A rehearsal asks TimeLock nothing, and so claims no namespace.
     """
-    known, plan = given.known, given.plan
-    sides = sides_to_record(given, (node for turn in plan.turns for node in turn), known.origin)
-    intent.document = update_record(caller, known, {**_intent(known), **sides})["document"]
-    if known.direction in (MIGRATE, REVERSE):
-        _try_the_store(caller, known)
+    context, plan = inputs.context, inputs.plan
+    sides = sides_to_record(inputs, (node for turn in plan.turns for node in turn), context.origin)
+    intent.document = update_record(caller, context, {**_intent(context), **sides})["document"]
+    if context.direction in (MIGRATE, REVERSE):
+        _try_the_store(caller, context)
     if plan.rehearsal:
         return
     if plan.highest_issued is None:
-        answer = ask_timelock(caller, known, known.left_namespace)
-        require_timelock_above(plan, highest_of_namespaces(caller, known, answer["fresh_timestamp"]))
-        intent.idle = vars(idle_period(known, answer))
-    if known.direction == RENAME:
-        ask_timelock(caller, known)
+        answer = ask_timelock(caller, context, context.left_namespace)
+        require_timelock_above(plan, highest_of_namespaces(caller, context, answer["fresh_timestamp"]))
+        intent.idle = idle_period(context, answer).as_dict()
+    if context.direction == RENAME:
+        ask_timelock(caller, context)
 
 
-def _try_the_store(caller: Coordinator, known: Known) -> None:
+def _try_the_store(caller: Coordinator, context: ServiceContext) -> None:
     """Refuse if the store rejects what the run cannot do without, and warn if it rejects what the run may need."""
-    plan, kvs = known.plan, known.kvs
-    rollback = [RESTORE, LET_IN, *([OPEN] if known.reverse_opens_store else [])]
-    by_client = known.direction == MIGRATE and plan.migration == AUTOMATED
+    plan, kvs = context.plan, context.kvs
+    rollback = [RESTORE, LET_IN, *([OPEN] if context.reverse_opens_store else [])]
+    by_client = context.direction == MIGRATE and plan.migration == AUTOMATED
     before = [SHUT_OUT, OPEN] if by_client and timestamp_info(caller, kvs=kvs)["guarded"] else [SHUT_OUT]
     changes = [*before, INVALIDATE, *rollback]
-    if known.direction == REVERSE:
+    if context.direction == REVERSE:
         changes = rollback
         # The nodes serve before the store is opened, so that must not keep a service down.
         is_urgent = plan.down or plan.resuming or plan.highest_issued is not None
@@ -119,20 +119,20 @@ def _try_the_store(caller: Coordinator, known: Known) -> None:
         needed = [*before, INVALIDATE]
     highest = max(int(number or 0) for number in (plan.bound, plan.backup, plan.fresh_timestamp, plan.highest_issued))
     timestamp_trial(
-        caller, kvs=kvs, service=known.service, changes=changes, needed=needed, bound=highest + int(known.margin),
+        caller, kvs=kvs, service=context.service, changes=changes, needed=needed, bound=highest + int(context.margin),
         login=plan.fence["old"] if plan.fence else None,
     )  # fmt: skip
 
 
-def _intent(known: Known) -> Document:
+def _intent(context: ServiceContext) -> Document:
     """What the record says of a run that has begun."""
-    plan = known.plan
-    claimed: Document = {"namespace": known.left_namespace, "servers": known.timelock["servers"]}
+    plan = context.plan
+    claimed: Document = {"namespace": context.left_namespace, "servers": context.timelock["servers"]}
     return {
         "unfinished": True,
         "aborted": False,
-        "direction": known.direction,
-        "service": known.service,
+        "direction": context.direction,
+        "service": context.service,
         "nodes": plan.nodes,
         "identity": plan.identity,
         **_bound_before(plan),
@@ -140,12 +140,12 @@ def _intent(known: Known) -> Document:
         "sessions_recalled": plan.sessions_recalled,
         "pooler": plan.view.get("pooler"),
         "fence": plan.fence,
-        **_fenced_service(known),
+        **_fenced_service(context),
         "own_migration": plan.own_begun,
         "task_files": plan.task_files,
         "repair": plan.repair,
         "rehearsal": plan.rehearsal,
-        "rename_to": known.namespace if known.direction == RENAME else None,
+        "rename_to": context.namespace if context.direction == RENAME else None,
         "renamed_from": plan.renamed_from,
         "renames_back": bool(plan.renames_back),
         "highest_issued": plan.highest_issued,
@@ -160,13 +160,13 @@ def _unlisted_with_sessions(plan: ServicePlan) -> list[str]:
     return [name for name in seen if name in plan.sides and name not in plan.nodes]
 
 
-def _fenced_service(known: Known) -> Document:
+def _fenced_service(context: ServiceContext) -> Document:
     """Return the change of the record for a second timestamp service that the fence is to shut out, or has."""
-    plan = known.plan
+    plan = context.plan
     if found := next((one["found"] for one in plan.drifted if one["code"] == SECOND_SERVICE), None):
         return {"fenced_service": found}
     # The plan lets the old login in again only if the operator says that this service has ended.
-    lets_in = known.direction == REVERSE or (known.direction == MIGRATE and plan.todo == GO_BACK)
+    lets_in = context.direction == REVERSE or (context.direction == MIGRATE and plan.todo == GO_BACK)
     return {"fenced_service": None} if (plan.record or {}).get("fenced_service") and (lets_in or not plan.fence) else {}
 
 
@@ -174,24 +174,24 @@ def _bound_before(plan: ServicePlan) -> Document:
     return {"bound_before": None if plan.bound is None else str(plan.bound)}
 
 
-def _part_of(node: str, known: Known) -> Part:
-    plan = known.plan
+def _part_of(node: str, context: ServiceContext) -> Part:
+    plan = context.plan
     goes_on = plan.todo != GO_BACK
     return Part(
-        run=known.run, stops=node in plan.nodes_to_stop, stages=node in _nodes_to_stage(plan),
-        is_accounted_for=node in plan.accounted_for, anew=node in plan.corrected, new_list=_gets_new_list(node, known),
-        has_stop_hook=known.has_stop_hook, fenced=goes_on and known.fenced,
-        watches_store=goes_on and (known.fenced or known.view["kind"] == HOSTS),
+        run=context.run, stops=node in plan.nodes_to_stop, stages=node in _nodes_to_stage(plan),
+        is_accounted_for=node in plan.accounted_for, anew=node in plan.corrected,
+        new_list=_gets_new_list(node, context), has_stop_hook=context.has_stop_hook, fenced=goes_on and context.fenced,
+        watches_store=goes_on and (context.fenced or context.view["kind"] == HOSTS),
         siblings=plan.siblings.get(node, []),
     )  # fmt: skip
 
 
-def _gets_new_list(node: str, known: Known) -> bool:
+def _gets_new_list(node: str, context: ServiceContext) -> bool:
     """Return whether the run brings a list, or is a migration that starts a node which was held with another one."""
-    used = known.plan.used_servers.get(node)
-    has_another = used is not None and in_order(list(used)) != in_order(known.timelock["servers"])
-    is_taken_along = known.direction == MIGRATE and node not in known.plan.corrected
-    return known.direction == NEW_LIST or (is_taken_along and has_another)
+    used = context.plan.used_servers.get(node)
+    has_another = used is not None and in_order(list(used)) != in_order(context.timelock["servers"])
+    is_taken_along = context.direction == MIGRATE and node not in context.plan.corrected
+    return context.direction == NEW_LIST or (is_taken_along and has_another)
 
 
 def _nodes_to_stage(plan: ServicePlan) -> list[str]:
@@ -200,7 +200,7 @@ def _nodes_to_stage(plan: ServicePlan) -> list[str]:
     return [node for node in nodes if node not in plan.nodes_left_out]
 
 
-def staged(caller: Coordinator, given: Given) -> Staged:
+def staged(caller: Coordinator, inputs: StepInput) -> AllStaged:
     """Require that every node has its new file staged. The outage counts from this moment."""
-    proofs_of(given, taking_part(given, _nodes_to_stage(given.plan)), given.staged)
-    return Staged(at=time.time())
+    proofs_of(inputs, taking_part(inputs, _nodes_to_stage(inputs.plan)), inputs.staged)
+    return AllStaged(at=time.time())

@@ -17,49 +17,50 @@ from ..stores.record import Document
 from .arguments import served_for
 from .checks.migration import proofs_of_nodes
 from .coordinator import Coordinator, release, seconds_down
-from .failure.decision import PUT_BACK, decide_by_store, starts_at_origin
+from .failure.decision import RESTORE, decide_by_store, starts_at_origin
 from .failure.recover import check_second_service
 from .results import Decision, Released
 from .rolling import require_all_back
-from .step_input import Given
+from .step_input import StepInput
 
 
-def as_before(caller: Coordinator, given: Given) -> Decision:
+def as_before(caller: Coordinator, inputs: StepInput) -> Decision:
     """Require that every hold has held, and name the ``nodes`` to start, if the store is still as it was read."""
-    known = given.known
+    context = inputs.context
     with caller.as_part_of("try_hold"):
-        proofs_of_nodes(known.nodes, given.tried)
-    store = timestamp_info(caller, kvs=known.kvs)
-    if second := check_second_service(caller, given, store):
+        proofs_of_nodes(context.nodes, inputs.tried)
+    store = timestamp_info(caller, kvs=context.kvs)
+    if second := check_second_service(caller, inputs, store):
         raise second
-    if decide_by_store(given.plan, given.lock, store, given.bound.store, starts=[]) != PUT_BACK:
+    if decide_by_store(inputs.plan, inputs.lock, store, inputs.bound.store, starts=[]) != RESTORE:
         found = (
-            f"The bound after the stop (TS) was {given.bound.ts}, and the store is {store['state']} now, with the"
+            f"The bound after the stop (TS) was {inputs.bound.ts}, and the store is {store['state']} now, with the"
             f" bound {store['bound']}."
         )
         raise Refusal("bound-moved", found)
-    return Decision(way=PUT_BACK, nodes=starts_at_origin(given).now)
+    return Decision(way=RESTORE, nodes=starts_at_origin(inputs).now)
 
 
-def rehearsal_report(caller: Coordinator, given: Given) -> Released:
+def rehearsal_report(caller: Coordinator, inputs: StepInput) -> Released:
     """Require that every node serves again, then record what was measured and release the lock."""
-    known, rolling = given.known, given.plan.rehearsal == ROLLING
+    context, rolling = inputs.context, inputs.plan.rehearsal == ROLLING
     if rolling:
-        require_all_back(caller, given)
+        require_all_back(caller, inputs)
     else:
         with caller.as_part_of("start_as_before"):
-            proofs_of_nodes(known.nodes, given.put_back)
-    _require_unchanged(known.nodes, given.put_back)
+            proofs_of_nodes(context.nodes, inputs.put_back)
+    _require_unchanged(context.nodes, inputs.put_back)
     end: Document = {"unfinished": False, "outcome": REHEARSED, "rehearsal": None}
-    if len(given.plan.nodes_to_stop) == len(known.nodes):
+    if len(inputs.plan.nodes_to_stop) == len(context.nodes):
+        stop_seconds = _slowest(inputs.offline) - served_for(inputs.offline)
         end["rehearsed"] = {
             "at": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()),
-            "run_id": known.run_id,
-            "restart_seconds": round(_slowest(given.stopped) - served_for(given.stopped) + _slowest(given.put_back), 1),
+            "run_id": context.run_id,
+            "restart_seconds": round(stop_seconds + _slowest(inputs.put_back), 1),
             # A migration does not try the hold.
-            "outage_seconds": None if rolling else round(seconds_down(known) - _slowest(given.tried), 1),
+            "outage_seconds": None if rolling else round(seconds_down(context) - _slowest(inputs.tried), 1),
         }
-    return release(caller, known, end)
+    return release(caller, context, end)
 
 
 def _require_unchanged(nodes: Sequence[str], starts: Sequence[Result]) -> None:

@@ -2,38 +2,53 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What each step returns. The fields are the keys of handover_step's RETURN, which explains them."""
+"""What each step returns, and the one name by which tasks register it and later steps read it.
+
+The fields of a result are the keys of handover_step's RETURN, which explains them.
+"""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass, field, fields
-from typing import TypeVar
+from typing import Any, Mapping, TypeVar, get_type_hints
 
 from ..run.operation import Result
 from ..stores.record import Document, Holder
 
 SomeResult = TypeVar("SomeResult", bound="StepResult")
 
+Variables = Mapping[str, Any]
+"""The variables of a host, with what its tasks have registered."""
+
 
 @dataclass
 class StepResult:
-    """Between two tasks, Ansible carries a result as a dictionary."""
+    """The result of a step. Between two tasks, Ansible carries it as a dictionary.
+
+    ``succeeded`` and ``failed`` say how the task has ended. Both are false if it has not run.
+    """
+
+    succeeded = False
+    failed = False
 
     @classmethod
     def of(cls: type[SomeResult], registered: Result | None) -> SomeResult:
-        """As far as the step has come. All fields have their defaults if it was not taken."""
-        names = {one.name for one in fields(cls)}
-        return cls(**{key: value for key, value in (registered or {}).items() if key in names})
+        """Return the result as far as the step has come. All fields have their defaults if it was not taken."""
+        registered, names = registered or {}, {one.name for one in fields(cls)}
+        result = cls(**{key: value for key, value in registered.items() if key in names})
+        result.failed = bool(registered.get("failed"))
+        result.succeeded = bool(registered) and not (result.failed or registered.get("skipped"))
+        return result
 
-    @classmethod
-    def if_succeeded(cls: type[SomeResult], registered: Result | None) -> SomeResult | None:
-        has_succeeded = registered and not (registered.get("failed") or registered.get("skipped"))
-        return cls.of(registered) if has_succeeded else None
+    def as_dict(self) -> Result:
+        """Return all fields, as the task registers them."""
+        return {one.name: getattr(self, one.name) for one in fields(type(self))}
 
     def filled_in(self) -> Result:
-        """The fields that a step has set before it failed."""
-        defaults = vars(type(self)())
-        return {key: value for key, value in vars(self).items() if value != defaults[key]}
+        """Return the fields that a step has set before it failed."""
+        defaults = type(self)().as_dict()
+        return {key: value for key, value in self.as_dict().items() if value != defaults[key]}
 
 
 @dataclass
@@ -51,7 +66,7 @@ class Intent(StepResult):
 
 
 @dataclass
-class Staged(StepResult):
+class AllStaged(StepResult):
     at: float = 0.0
 
 
@@ -97,18 +112,18 @@ class ReadBack(StepResult):
     leader: str | None = None
     idle: Result | None = None
     proofs: list[Result] = field(default_factory=list)
+    timelock_proof: Result | None = None
     accepted_unproven: str | None = None
 
 
 @dataclass
-class HandedOver(ReadBack):
+class ReadBackWithHandover(ReadBack):
     handover: Result = field(default_factory=dict)
 
 
 @dataclass
-class MayMigrateItself(ReadBack):
+class ReadBackWithFirstHandover(ReadBack):
     first_handover: Result = field(default_factory=dict)
-    timelock_proof: Result | None = None
 
 
 @dataclass
@@ -143,6 +158,12 @@ class Idle(NodeProofs):
     left: Result | None = None
     written: Result | None = None
 
+    def proved(self) -> Idle:
+        """Return this result, provided that its step has succeeded."""
+        if not self.succeeded:
+            raise ValueError("The namespace that the service leaves is not proved to be idle.")
+        return self
+
 
 @dataclass
 class Restored(StepResult):
@@ -168,13 +189,22 @@ class Opened(StepResult):
 
 
 @dataclass
-class Turn(StepResult):
+class GrantedTurn(StepResult):
     turn: int = 0
 
 
 @dataclass
+class Failure(StepResult):
+    """The step that has failed. ``fate_unknown``: whether its effect may still happen."""
+
+    step: str = ""
+    code: str = ""
+    fate_unknown: bool = False
+
+
+@dataclass
 class Decision(StepResult):
-    """``way`` is one of failure/decision.py. ``nodes`` are put back; with ``turns_back`` the run rolls back."""
+    """``way`` is one of failure/decision.py. ``nodes`` are restored; with ``turns_back`` the run rolls back."""
 
     way: str = ""
     nodes: list[str] = field(default_factory=list)
@@ -183,7 +213,7 @@ class Decision(StepResult):
 
 
 @dataclass
-class Left(StepResult):
+class Recovery(StepResult):
     """How a failed service was left. Only the last reading says which nodes are ``serving``."""
 
     way: str = ""
@@ -193,3 +223,60 @@ class Left(StepResult):
     nodes_down: dict[str, str] = field(default_factory=dict)
     serving: None = None
     code: str | None = None
+
+
+@dataclass
+class CoordinatorResults:
+    """The results that the coordinator registers. ``register: timelock_bound`` is read as ``inputs.bound``."""
+
+    lock: Lock
+    intent: Intent
+    all_staged: AllStaged
+    gone: NodeProofs
+    bound: Bound
+    forwarded: Forwarded
+    invalidated: Invalidated
+    invalidated_instead: Invalidated
+    """By the run, in the place of a client that was to do it."""
+    read_back: ReadBack
+    first_start: FirstStart
+    client_migration: StepResult
+    """Of handover_check: that a client has migrated itself as the run would have."""
+    idle: Idle
+    restored: Restored
+    raised: Raised
+    serving: NodeProofs
+    opened: Opened
+    granted_turn: GrantedTurn
+    released: Released
+    failure: Failure
+    decision: Decision
+    let_in: StepResult
+    recovery: Recovery
+
+
+@dataclass
+class NodeResults:
+    """The results of all nodes, in their order. ``register: atlasdb_staged`` is read as ``inputs.staged``."""
+
+    staged: Sequence[Result]
+    offline: Sequence[Result]
+    configured: Sequence[Result]
+    tried: Sequence[Result]
+    online: Sequence[Result]
+    put_back: Sequence[Result]
+    probed: Sequence[Result]
+
+
+RECORDS: dict[str, type[StepResult]] = get_type_hints(CoordinatorResults)
+"""The class of each result of the coordinator, by its name."""
+
+OF_NODES = tuple(one.name for one in fields(NodeResults))
+
+VARIABLES = {**{name: f"timelock_{name}" for name in RECORDS}, **{name: f"atlasdb_{name}" for name in OF_NODES}}
+"""The variable of every result, by its name. An automatic rollback begins with all of them empty."""
+
+
+def registered_results(variables: Variables) -> dict[str, Result]:
+    """Return the results among a host's ``variables``, each under its variable."""
+    return {variable: variables[variable] for variable in VARIABLES.values() if variable in variables}

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a step is given: the settings of its service, and the results of earlier tasks and steps."""
+"""What a step reads: the settings of its service, and the results of earlier tasks and steps."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from ..planning.starts import EMBEDDED, timelock_side
 from ..run.operation import Result
 from ..stores.clients.poolers import HostProbe
 from ..stores.session_names import SessionName
-from . import results
+from .results import OF_NODES, RECORDS, CoordinatorResults, NodeResults
 
 
 class Outage(NamedTuple):
@@ -32,8 +32,8 @@ class Outage(NamedTuple):
     """For how many seconds a namespace must be idle before it is left."""
 
 
-class Known(NamedTuple):
-    """A service's settings, and what its preparation has found out. Holds the store's password."""
+class ServiceContext(NamedTuple):
+    """A service's settings, and what its preparation has found out: ``timelock_context``. Holds a password."""
 
     service: str
     nodes: Sequence[str]
@@ -51,7 +51,7 @@ class Known(NamedTuple):
     max_proof_age: float
     margin: str
     window_limit: float
-    way: str | None = None
+    procedure: str | None = None
     """The procedure, by its name in table.py."""
     view: Result = NOTHING
     """Where the store's clients are seen, by the first plan."""
@@ -79,14 +79,14 @@ class Known(NamedTuple):
     prepared: Outage | None = None
 
     @classmethod
-    def of(cls, known: Result) -> Known:
-        """From the result of known_so_far. An extra variable (-e) gives a number as text."""
-        found = {key: known[key] for key in cls._fields if key in known}
+    def of(cls, context: Result) -> ServiceContext:
+        """Return the context that the filter known_so_far gives. An extra variable (-e) gives a number as text."""
+        found = {key: context[key] for key in cls._fields if key in context}
         numbers = ("max_proof_age", "window_limit", "store_timeout", "steady_seconds", "idle_seconds")
         found.update({key: float(found[key]) for key in numbers if key in found})
-        found["plan"] = ServicePlan.of(known["plan"])
-        if "down_since" in known:
-            found["prepared"] = Outage(*(known[key] for key in Outage._fields))
+        found["plan"] = ServicePlan.of(context["plan"])
+        if "down_since" in context:
+            found["prepared"] = Outage(*(context[key] for key in Outage._fields))
         return cls(**found)
 
     @property
@@ -135,86 +135,24 @@ class Part(NamedTuple):
 
 
 @dataclass
-class Failure(results.StepResult):
-    """The step that has failed. ``fate_unknown``: whether its effect may still happen."""
+class StepInput(CoordinatorResults, NodeResults):
+    """What a step reads: the ``context`` of its service, and every earlier result by its name in results.py."""
 
-    step: str = ""
-    code: str = ""
-    fate_unknown: bool = False
-
-
-class Given(NamedTuple):
-    """What a step is given: the options of handover_step."""
-
-    known: Known
+    context: ServiceContext
     turn: int
-    failure: Failure
-    let_in: Result
-    # For each node of the service, the result of a task on it.
-    staged: Sequence[Result]
-    stopped: Sequence[Result]
-    configured: Sequence[Result]
-    tried: Sequence[Result]
-    started: Sequence[Result]
-    put_back: Sequence[Result]
-    sights: Sequence[Result]
     host_looks: Sequence[HostProbe]
-    # The results of earlier steps. arguments.py has the variable in which the role registers each.
-    lock: results.Lock | None
-    proved_idle: results.Idle | None
-    idle_so_far: results.Idle
-    bound: results.Bound
-    forwarded: results.Forwarded
-    invalidated: results.Invalidated
-    restored: results.Restored
-    read_back: results.ReadBack
-    serving_first: results.FirstStart
-    serving: results.NodeProofs
-    chosen: results.Decision
-    released: results.Released
-    raised: results.Raised
-    """What a rollback has in the place of ``read_back``."""
-    may_migrate: results.MayMigrateItself
-    """What the client's own migration has there."""
 
     @classmethod
-    def of(cls, options: Result) -> Given:
-        of_nodes: dict[str, Any] = {name: options.get(name) or [] for name in OF_NODES}
-        return cls(
-            known=Known.of(options["known"]),
-            turn=options.get("turn") or 0,
-            failure=Failure.of(options.get("failure")),
-            let_in=options.get("let_in") or {},
-            lock=results.Lock.if_succeeded(options.get("lock")),
-            proved_idle=results.Idle.if_succeeded(options.get("quiet")),
-            idle_so_far=results.Idle.of(options.get("quiet")),
-            bound=results.Bound.of(options.get("read")),
-            forwarded=results.Forwarded.of(options.get("forwarded")),
-            invalidated=results.Invalidated.of(options.get("invalidated")),
-            restored=results.Restored.of(options.get("restored")),
-            read_back=results.ReadBack.of(options.get("read_back")),
-            serving_first=results.FirstStart.of(options.get("serving")),
-            serving=results.NodeProofs.of(options.get("serving")),
-            chosen=results.Decision.of(options.get("chosen")),
-            released=results.Released.of(options.get("released")),
-            raised=results.Raised.of(options.get("read_back")),
-            may_migrate=results.MayMigrateItself.of(options.get("read_back")),
-            **of_nodes,
-        )
+    def of(cls, arguments: Result) -> StepInput:
+        """Return the input for ``arguments`` that have the names of its fields. Only ``context`` is required."""
+        results: dict[str, Any] = {name: record.of(arguments.get(name)) for name, record in RECORDS.items()}
+        results.update({name: arguments.get(name) or [] for name in (*OF_NODES, "host_looks")})
+        return cls(context=ServiceContext.of(arguments["context"]), turn=arguments.get("turn") or 0, **results)
 
     @property
     def plan(self) -> ServicePlan:
-        return self.known.plan
+        return self.context.plan
 
     def by_node(self, of_nodes: Sequence[Result]) -> dict[str, Result]:
-        """The results of a task by node. They are empty if it has not run."""
-        return {**dict.fromkeys(self.known.nodes, NOTHING), **dict(zip(self.known.nodes, of_nodes))}
-
-    @property
-    def idle(self) -> results.Idle:
-        if self.proved_idle is None:
-            raise ValueError("The namespace that the service leaves is not proved to be idle.")
-        return self.proved_idle
-
-
-OF_NODES = ("staged", "stopped", "configured", "tried", "started", "put_back", "sights", "host_looks")
+        """Return the results of a task by node. They are empty if it has not run."""
+        return {**dict.fromkeys(self.context.nodes, NOTHING), **dict(zip(self.context.nodes, of_nodes))}

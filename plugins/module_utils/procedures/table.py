@@ -16,6 +16,7 @@ from typing import Any, NamedTuple
 
 from ansible.module_utils.common.yaml import yaml_load
 
+from ..operations import timelock_info
 from ..planning.checks.client_migration import AUTOMATED
 from ..planning.course import GO_BACK, MIGRATE, MOVES, NEW_LIST, REHEARSE, RENAME, REVERSE, ROLLING, START
 from ..planning.service_plan import PlanResult, ServicePlan, service_plans
@@ -36,15 +37,24 @@ from . import (
 from .coordinator import Coordinator
 from .failure import recover
 from .results import StepResult
-from .step_input import Given
+from .step_input import StepInput
+
+
+class Wait(NamedTuple):
+    """What the progress line says that a task waits for, and the numbers and variables whose sum is its time limit."""
+
+    description: str
+    limits: tuple[str | float, ...] = ()
 
 
 class Task(NamedTuple):
     """One task of the coordinator. handover_step knows it by the name of its function."""
 
-    take: Callable[[Coordinator, Given], StepResult | None]
+    take: Callable[[Coordinator, StepInput], StepResult | None]
     effect: str | None = None
     """The only module by which it may change something."""
+    waits_for: str | Wait | None = None
+    """Its longest wait, or the module that has it. By default that is its effect."""
 
 
 class Step(NamedTuple):
@@ -56,53 +66,66 @@ class Step(NamedTuple):
 
 _RECORD, _FORWARD, _LOGIN = "handover_record", "timelock_fast_forward", "kvs_login"
 _INVALIDATE, _RESTORE, _OPEN = "timestamp_invalidate", "timestamp_restore", "timestamp_open"
+_SESSIONS, _TIMELOCK, _STORE = "kvs_sessions_info", "timelock_info", "timestamp_info"
+
+_IDLE = Wait("TimeLock to be asked by nobody else", ("timelock_context.quiet_wait", "timelock_timeout"))
+_MOVED_SECONDS = timelock_info.ARGUMENT_SPEC["moved_seconds"]["default"]
+_ON_TIMELOCK = Wait("a node to take timestamps from TimeLock", (_MOVED_SECONDS, "timelock_timeout"))
+_ON_BOUND = Wait("a node to take timestamps from its bound")
+_OLD_LOGIN = Wait("the store to let the old login in")
+_STEADY = Wait("the nodes to have served for long enough", ("timelock_steady_seconds",))
 
 PUT_BACK = "put_back"
-"""The point at which services with a failed step are put back, or left held."""
+"""The step that follows a failed one: the service is restored, or stays held. A rollback has steps of its own."""
 
 STEPS = {
-    "prepare": Step("Prepare", (Task(prepare.lock, _RECORD), Task(prepare.prepare, _RECORD), Task(prepare.staged))),
+    "prepare": Step(
+        "Prepare", (Task(prepare.lock, _RECORD), Task(prepare.prepare, _RECORD, _TIMELOCK), Task(prepare.staged))
+    ),
     "stop": Step("Hold and stop", (Task(fence.gone), Task(fence.shut_out, _LOGIN))),
-    "read": Step("Read TS", (Task(migrate.read, _RECORD),)),
+    "read": Step("Read TS", (Task(migrate.read, _RECORD, _SESSIONS),)),
     "fast_forward": Step("Fast-forward", (Task(migrate.fast_forward, _FORWARD),)),
     "invalidate": Step("Invalidate", (Task(migrate.invalidate, _INVALIDATE),)),
-    "read_back": Step("Read back", (Task(migrate.read_back, _RECORD),)),
-    "restart_first": Step("Restart one", (Task(migrate.restart_first),)),
-    "own_migration": Step(
-        "Own migration",
-        (Task(automated.let_migrate, _RECORD), Task(automated.open_for_client, _OPEN), Task(automated.migrated)),
-    ),
+    "read_back": Step("Read back", (Task(migrate.read_back, _RECORD, _SESSIONS),)),
+    "restart_first": Step("Restart one", (Task(migrate.restart_first, waits_for=_ON_TIMELOCK),)),
+    "own_migration": Step("Own migration", (
+        Task(automated.let_migrate, _RECORD, _SESSIONS), Task(automated.open_for_client, _OPEN),
+        Task(automated.migrated, waits_for=_ON_TIMELOCK),
+    )),
     "restart_others": Step("Restart others"),
     "report": Step("Report", (Task(migrate.report, _RECORD),)),
 
-    "quiet_stop": Step("Hold and stop", (Task(leave_namespace.quiet_stop, _RECORD),)),
+    "quiet_stop": Step("Hold and stop", (Task(leave_namespace.quiet_stop, _RECORD, _IDLE),)),
     "reverse_configure": Step("Configure"),
-    "reverse_restore": Step(
-        "Restore",
-        (Task(rollback.reverse_restore, _RESTORE), Task(rollback.reverse_raise, _RESTORE), Task(fence.let_in, _LOGIN)),
-    ),
-    "reverse_start_first": Step("Start", (Task(rollback.reverse_start_first),)),
+    "reverse_restore": Step("Restore", (
+        Task(rollback.reverse_restore, _RESTORE), Task(rollback.reverse_raise, _RESTORE),
+        Task(fence.let_in, _LOGIN, _OLD_LOGIN),
+    )),
+    "reverse_start_first": Step("Start", (Task(rollback.reverse_start_first, waits_for=_ON_BOUND),)),
     "reverse_start_others": Step("All serve", (Task(rollback.reverse_start_others),)),
-    "reverse_report": Step("Report", (Task(rollback.reverse_open, _RESTORE), Task(rollback.reverse_report, _RECORD))),
+    "reverse_report": Step(
+        "Report", (Task(rollback.reverse_open, _RESTORE, _OPEN), Task(rollback.reverse_report, _RECORD))
+    ),
 
-    "rename_read": Step("Read the last", (Task(rename.rename_read, _RECORD),)),
-    "rename_read_back": Step("Read back", (Task(rename.rename_read_back, _RECORD),)),
+    "rename_read": Step("Read the last", (Task(rename.rename_read, _RECORD, _TIMELOCK),)),
+    "rename_read_back": Step("Read back", (Task(rename.rename_read_back, _RECORD, _SESSIONS),)),
     "rename_report": Step("Report"),
 
     "node_by_node": Step("Node by node", (Task(rolling.turn),)),
     "list_report": Step("Report", (Task(rolling.list_report, _RECORD),)),
     "try_hold": Step("Try the hold"),
-    "start_as_before": Step("Start as before", (Task(rehearsal.as_before),)),
+    "start_as_before": Step("Start as before", (Task(rehearsal.as_before, waits_for=_STORE),)),
     "rehearsal_report": Step("Report", (Task(rehearsal.rehearsal_report, _RECORD),)),
-    "go_back": Step("Start as before", (Task(abort.go_back, _RECORD),)),
-    "back_report": Step("Report", (Task(abort.back_report, _RECORD),)),
+    "go_back": Step("Start as before", (Task(abort.check_restorable, _RECORD),)),
+    "back_report": Step("Report", (Task(abort.abort_report, _RECORD),)),
 
-    "give_up": Step("Give up", (Task(recover.give_up, _INVALIDATE), Task(recover.unlock, _RECORD))),
+    "give_up": Step("Give up", (Task(recover.invalidate_instead, _INVALIDATE), Task(recover.unlock, _RECORD))),
     "prepare_back": Step("Prepare rollback"),
-    "steady": Step("Stay up", (Task(check_steady.watch), Task(check_steady.steady))),
-    PUT_BACK: Step(
-        "Put back", (Task(recover.put_back, _RESTORE), Task(recover.let_back, _RECORD), Task(recover.leave, _RECORD))
-    ),
+    "steady": Step("Stay up", (Task(check_steady.watch, waits_for=_STEADY), Task(check_steady.steady))),
+    PUT_BACK: Step("Put back", (
+        Task(recover.decide, _RESTORE, _STORE), Task(recover.allow_restore, _RECORD),
+        Task(recover.record_recovery, _RECORD),
+    )),
 }  # fmt: skip
 """The steps by the name that the journal has for them."""
 

@@ -74,7 +74,7 @@ def _recorded(lines: list[Line], service: ServicePlan, down: Result | None) -> R
     )
     return {
         "timelock_failure": {"step": last["step"], "code": code, "msg": msg},
-        "timelock_left": {"words": left},
+        "timelock_recovery": {"words": left},
         "timelock_invalidated": {"accepted_unproven": _accepted(own)},
     }
 

@@ -10,9 +10,9 @@ import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
-from ...module_utils.operations.timelock_info import ARGUMENT_SPEC
 from ...module_utils.planning.service_plan import service_plans
-from ...module_utils.procedures.table import title
+from ...module_utils.procedures.handover_step import FORMER_STEPS
+from ...module_utils.procedures.table import TASKS, Wait, title
 
 WAITS = {
     "client_config": ("{nodes} to stage the new configuration", ()),
@@ -40,52 +40,7 @@ The limit is a sum of numbers and variables, or empty if unknown, as for a store
 retries.
 """
 
-QUIET = ("TimeLock to be asked by nobody else", ("timelock_known.quiet_wait", "timelock_timeout"))
-MOVING = (
-    "a node to take timestamps from TimeLock", (ARGUMENT_SPEC["moved_seconds"]["default"], "timelock_timeout")
-)  # fmt: skip
-"""Entries like those of WAITS, for waits in which TimeLock must do more than answer."""
-
-OF_A_STEP = {
-    "lock": WAITS["handover_record"],
-    "prepare": WAITS["timelock_info"],
-    "staged": ("a check of what the nodes have said", ()),
-    "gone": ("a check of what the nodes have said", ()),
-    "shut_out": WAITS["kvs_login"],
-    "let_in": ("the store to let the old login in", ()),
-    "read": WAITS["kvs_sessions_info"],
-    "fast_forward": WAITS["timelock_fast_forward"],
-    "invalidate": WAITS["timestamp_invalidate"],
-    "read_back": WAITS["kvs_sessions_info"],
-    "restart_first": MOVING,
-    "let_migrate": WAITS["kvs_sessions_info"],
-    "open_for_client": WAITS["timestamp_open"],
-    "migrated": MOVING,
-    "report": WAITS["handover_record"],
-    "quiet_stop": QUIET,
-    "reverse_restore": WAITS["timestamp_restore"],
-    "reverse_raise": WAITS["timestamp_restore"],
-    "reverse_start_first": ("a node to take timestamps from its bound", ()),
-    "reverse_start_others": ("a check of what the nodes have said", ()),
-    "reverse_open": WAITS["timestamp_open"],
-    "reverse_report": WAITS["handover_record"],
-    "rename_read": WAITS["timelock_info"],
-    "rename_read_back": WAITS["kvs_sessions_info"],
-    "turn": ("a check of what the nodes have said", ()),
-    "list_report": WAITS["handover_record"],
-    "as_before": WAITS["timestamp_info"],
-    "rehearsal_report": WAITS["handover_record"],
-    "go_back": WAITS["handover_record"],
-    "back_report": WAITS["handover_record"],
-    "give_up": WAITS["timestamp_invalidate"],
-    "unlock": WAITS["handover_record"],
-    "put_back": WAITS["timestamp_info"],
-    "let_back": WAITS["handover_record"],
-    "leave": WAITS["handover_record"],
-    "watch": ("the nodes to have served for long enough", ("timelock_steady_seconds",)),
-    "steady": ("a check of what the nodes have said", ()),
-}
-"""The longest wait in each step of handover_step, as in WAITS."""
+_FOR_NO_MODULE = Wait("a check of what the nodes have said")
 
 LONG_SECONDS = 10.0
 """A task without a description of its wait, such as a service's hook, is shown only after this long."""
@@ -103,7 +58,10 @@ class Task:
     def waits(self) -> tuple:
         """The description and time limit of the task's wait, as in WAITS."""
         if self.module == "handover_step":
-            return OF_A_STEP[self.arguments["step"]]
+            step = self.arguments["step"]
+            task = TASKS[FORMER_STEPS.get(step, step)]
+            wait = task.waits_for or task.effect or _FOR_NO_MODULE
+            return WAITS[wait] if isinstance(wait, str) else wait
         if self.module not in WAITS:
             return None, ()
         words, limits = WAITS[self.module]

@@ -31,9 +31,9 @@
   rescue:
     - name: Note that it has failed
       ansible.builtin.set_fact:
-        "{{ atlasdb_start }}": "{{ atlasdb_started | combine({'after_start': atlasdb_said}) }}"
+        "{{ atlasdb_start }}": "{{ atlasdb_started | combine({'after_start': atlasdb_message}) }}"
       vars:
-        atlasdb_said: >-
+        atlasdb_message: >-
           {{ 'what it says is hidden (no_log)' if ansible_failed_task.no_log | default(false)
              else ansible_failed_result.msg | default('no reason given', true) }}
   always:

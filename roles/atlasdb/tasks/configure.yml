@@ -16,4 +16,4 @@
     operator: "{{ atlasdb_run.operator }}"
   register: atlasdb_configured
   ignore_unreachable: true
-  ignore_errors: "{{ atlasdb_is_judged }}"
+  ignore_errors: "{{ atlasdb_defers_failure }}"

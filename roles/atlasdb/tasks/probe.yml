@@ -9,7 +9,7 @@
     service_name: "{{ atlasdb_service_name }}"
     service: "{{ atlasdb_service }}"
     log_path: "{{ atlasdb_log_path or omit }}"
-  register: atlasdb_seen
+  register: atlasdb_probed
   ignore_unreachable: true
   ignore_errors: true
   no_log: true

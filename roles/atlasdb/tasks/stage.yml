@@ -30,4 +30,4 @@
     operator: "{{ atlasdb_run.operator }}"
   register: atlasdb_staged
   ignore_unreachable: true
-  ignore_errors: "{{ atlasdb_is_judged }}"
+  ignore_errors: "{{ atlasdb_defers_failure }}"

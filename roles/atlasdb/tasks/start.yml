@@ -30,7 +30,7 @@
   atlasdb.timelock.node_online: *options
   register: atlasdb_online
   ignore_unreachable: true
-  ignore_errors: "{{ atlasdb_is_judged }}"
+  ignore_errors: "{{ atlasdb_defers_failure }}"
 
 - name: Do what the service wants done after it has started
   ansible.builtin.include_tasks: after_start.yml

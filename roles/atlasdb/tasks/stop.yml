@@ -27,4 +27,4 @@
   atlasdb.timelock.node_offline: *options
   register: atlasdb_offline
   ignore_unreachable: true
-  ignore_errors: "{{ atlasdb_is_judged }}"
+  ignore_errors: "{{ atlasdb_defers_failure }}"

@@ -49,5 +49,5 @@ atlasdb_files_looked_at:
 # the task that waits reports what goes wrong. Where that is not needed, one node skips the telling for all (run_once).
 atlasdb_outnumbers_forks: "{{ ansible_play_batch | length > ansible_forks }}"
 # Whether a failure is only a result, which a later task judges with those of the other nodes.
-atlasdb_is_judged: "{{ timelock_judges | default(false) }}"
+atlasdb_defers_failure: "{{ timelock_defers_failure | default(false) }}"
 atlasdb_task_timeout: "{{ lookup('ansible.builtin.config', 'TASK_TIMEOUT') }}"

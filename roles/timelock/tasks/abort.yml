@@ -5,26 +5,31 @@
 # The abort of a run that has not passed its point of no return: what that run does itself if its stop fails.
 - name: Begin, unless too many services have failed before
   ansible.builtin.import_tasks: steps/gate.yml
-  vars: {timelock_way: put back}
+  vars: {timelock_procedure: put back}
 
 - name: (1/4) Prepare
   ansible.builtin.include_tasks: steps/prepare.yml
   vars: {timelock_step: prepare}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (2/4) Hold, stop, prove offline
   ansible.builtin.include_tasks: steps/stop.yml
   vars: {timelock_step: quiet_stop}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (3/4) Start the nodes as before
   ansible.builtin.include_tasks: steps/check_and_restore.yml
   vars: {timelock_step: go_back}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (4/4) Report
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: back_report, timelock_step_file: steps/abort_report.yml}
 
-- name: Recover from a failure, or see that the first wave stays up
-  ansible.builtin.import_tasks: steps/end.yml
+- name: After a failure, put the service back, or leave it held
+  ansible.builtin.include_tasks: failure/recover.yml
+  run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
+  when: [timelock_has_failed, timelock_needs_recovery]
+
+- name: See that the first wave stays up
+  ansible.builtin.import_tasks: steps/gate_second_wave.yml

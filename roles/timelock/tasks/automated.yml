@@ -5,17 +5,17 @@
 # A migration in which the client of the first node invalidates the store (timelock_migration: automated).
 - name: Begin, unless too many services have failed before
   ansible.builtin.import_tasks: steps/gate.yml
-  vars: {timelock_way: automated}
+  vars: {timelock_procedure: automated}
 
 - name: (1/7) Prepare
   ansible.builtin.include_tasks: steps/prepare.yml
   vars: {timelock_step: prepare}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (2/7) Hold, stop, prove offline
   ansible.builtin.include_tasks: steps/stop.yml
   vars: {timelock_step: stop}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (3/7) Read TS
   ansible.builtin.import_tasks: steps/by_coordinator.yml
@@ -26,28 +26,35 @@
   vars: {timelock_step: fast_forward, timelock_step_file: steps/fast_forward.yml}
 
 - name: Put back a service that has failed so far
-  ansible.builtin.import_tasks: failure/so_far.yml
-  vars: {timelock_step: put_back}
+  ansible.builtin.include_tasks: failure/recover.yml
+  run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
+  when: [timelock_has_failed, timelock_needs_recovery]
 
 # The point of no return.
 - name: (5/7) Configure, restart one node, and see how it has migrated
   ansible.builtin.include_tasks: steps/own_migration.yml
   vars: {timelock_step: own_migration}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (6/7) Configure and restart the other nodes
   ansible.builtin.include_tasks: steps/restart_others.yml
   vars: {timelock_step: restart_others}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (7/7) Report
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: report, timelock_step_file: steps/report.yml}
 
-- name: Recover from a failure, or see that the first wave stays up
-  ansible.builtin.import_tasks: steps/end.yml
+- name: After a failure, put the service back, roll it back, or leave it held
+  ansible.builtin.include_tasks: failure/recover.yml
+  vars: {timelock_may_roll_back: true}
+  run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
+  when: [timelock_has_failed, timelock_needs_recovery]
+
+- name: See that the first wave stays up
+  ansible.builtin.import_tasks: steps/gate_second_wave.yml
 
 # Earlier releases offered this entry point for any procedure. It comes last, since skipped steps overwrite results.
 - name: Take another procedure, if the plan has one
   ansible.builtin.include_tasks: handover.yml
-  when: timelock_planned_way != 'automated'
+  when: timelock_planned_procedure != 'automated'

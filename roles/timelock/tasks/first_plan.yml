@@ -17,15 +17,15 @@
   block:
     - name: Check how the playbook was called, and plan
       ansible.builtin.include_tasks:
-        file: "{{ 'no_plan' if timelock_hindrance else 'plan/services' }}.yml"
+        file: "{{ 'no_plan' if timelock_call_refusal else 'plan/services' }}.yml"
         # Without a plan all hosts stop. Otherwise the others would fail later with a less useful message.
         apply: {any_errors_fatal: true}
       vars:
-        timelock_hindrance: >-
+        timelock_call_refusal: >-
           {{ timelock_applied_plan | default(none) | atlasdb.timelock.call_refusal(hostvars['localhost'])
              or ansible_play_hosts | intersect(timelock_plan_hosts) | sort | atlasdb.timelock.selection_refusal(
                   hostvars, 'atlasdb_look', timelock_has_first_play | default(true)) }}
-        timelock_plan_looks: "{{ [timelock_host_looks] | atlasdb.timelock.host_looks(hostvars) }}"
+        timelock_plan_host_looks: "{{ [timelock_host_looks] | atlasdb.timelock.host_looks(hostvars) }}"
         timelock_plan_known_clients: []
         timelock_plan_hosts: "{{ groups['atlasdb_services'] | default([]) }}"
         timelock_plan_playing: "{{ ansible_play_hosts_all }}"
@@ -44,7 +44,7 @@
 - name: Keep the plan where every play finds it
   ansible.builtin.set_fact:
     timelock_plan: "{{ timelock_now | combine({'run_id': timelock_run_name, 'expected': timelock_times}) }}"
-    timelock_ways: "{{ timelock_now.services | atlasdb.timelock.service_ways(timelock_repair | bool) }}"
+    timelock_procedures: "{{ timelock_now.services | atlasdb.timelock.service_ways(timelock_repair | bool) }}"
     timelock_order: "{{ timelock_batches.order }}"
     timelock_sizes: "{{ timelock_batches.sizes }}"
     timelock_at_once: "{{ timelock_batches.at_once }}"

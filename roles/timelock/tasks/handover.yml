@@ -3,5 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Take the procedure that the plan has for the service
-  ansible.builtin.include_tasks: "{{ (timelock_planned_way | atlasdb.timelock.handover_steps).files | first }}.yml"
-  when: timelock_planned_way is truthy
+  ansible.builtin.include_tasks: >-
+    {{ (timelock_planned_procedure | atlasdb.timelock.handover_steps).files | first }}.yml
+  when: timelock_planned_procedure is truthy

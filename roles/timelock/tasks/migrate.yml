@@ -5,17 +5,17 @@
 # A migration, in the order of AtlasDB's document. A service that fails a step skips the rest.
 - name: Begin, unless too many services have failed before
   ansible.builtin.import_tasks: steps/gate.yml
-  vars: {timelock_way: migrate}
+  vars: {timelock_procedure: migrate}
 
 - name: (1/9) Prepare
   ansible.builtin.include_tasks: steps/prepare.yml
   vars: {timelock_step: prepare}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (2/9) Hold, stop, prove offline
   ansible.builtin.include_tasks: steps/stop.yml
   vars: {timelock_step: stop}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (3/9) Read TS
   ansible.builtin.import_tasks: steps/by_coordinator.yml
@@ -25,14 +25,16 @@
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: fast_forward, timelock_step_file: steps/fast_forward.yml}
 
-# The point of no return: up to here the nodes can be put back as they were.
+# The point of no return: up to here the nodes can be restored as they were.
 - name: (5/9) Invalidate the old timestamp service
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: invalidate, timelock_step_file: steps/invalidate.yml}
 
+# It does not wait for the other services of its wave to start.
 - name: Put back a service that has failed so far
-  ansible.builtin.import_tasks: failure/so_far.yml
-  vars: {timelock_step: put_back}
+  ansible.builtin.include_tasks: failure/recover.yml
+  run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
+  when: [timelock_has_failed, timelock_needs_recovery]
 
 - name: (6/9) Read back
   ansible.builtin.import_tasks: steps/by_coordinator.yml
@@ -41,16 +43,22 @@
 - name: (7/9) Configure, and restart one node
   ansible.builtin.import_tasks: steps/restart_first.yml
   vars: {timelock_step: restart_first}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (8/9) Configure and restart the other nodes
   ansible.builtin.include_tasks: steps/restart_others.yml
   vars: {timelock_step: restart_others}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (9/9) Report
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: report, timelock_step_file: steps/report.yml}
 
-- name: Recover from a failure, or see that the first wave stays up
-  ansible.builtin.import_tasks: steps/end.yml
+- name: After a failure, put the service back, roll it back, or leave it held
+  ansible.builtin.include_tasks: failure/recover.yml
+  vars: {timelock_may_roll_back: true}
+  run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
+  when: [timelock_has_failed, timelock_needs_recovery]
+
+- name: See that the first wave stays up
+  ansible.builtin.import_tasks: steps/gate_second_wave.yml

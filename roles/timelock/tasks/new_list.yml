@@ -5,17 +5,17 @@
 # A change of the list of TimeLock's servers (server_list.yml), by a rolling restart.
 - name: Begin, unless too many services have failed before
   ansible.builtin.import_tasks: steps/gate.yml
-  vars: {timelock_way: new list}
+  vars: {timelock_procedure: new list}
 
 - name: (1/3) Prepare
   ansible.builtin.include_tasks: steps/prepare.yml
   vars: {timelock_step: prepare}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (2/3) Restart one node after the other
   ansible.builtin.include_tasks: steps/rolling/node_by_node.yml
   vars: {timelock_step: node_by_node}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (3/3) Report
   ansible.builtin.import_tasks: steps/by_coordinator.yml
@@ -25,9 +25,14 @@
   ansible.builtin.include_tasks: steps/rolling/restore_list.yml
   vars: {timelock_step: put_back}
   when:
-    - timelock_awaits_put_back
+    - timelock_needs_recovery
     - atlasdb_online is defined and atlasdb_online is failed and atlasdb_online.switched | default(false)
-    - timelock_known.plan.up[inventory_hostname]
+    - timelock_context.plan.up[inventory_hostname]
 
-- name: Recover from a failure, or see that the first wave stays up
-  ansible.builtin.import_tasks: steps/end.yml
+- name: After a failure, put the service back, or leave it held
+  ansible.builtin.include_tasks: failure/recover.yml
+  run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
+  when: [timelock_has_failed, timelock_needs_recovery]
+
+- name: See that the first wave stays up
+  ansible.builtin.import_tasks: steps/gate_second_wave.yml

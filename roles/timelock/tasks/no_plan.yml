@@ -4,5 +4,5 @@
 ---
 - name: Refuse what no plan can begin with
   ansible.builtin.fail:
-    msg: "{{ timelock_hindrance | default('no plan' | atlasdb.timelock.refusal_for) }}"
+    msg: "{{ timelock_call_refusal | default('no plan' | atlasdb.timelock.refusal_for) }}"
   run_once: true

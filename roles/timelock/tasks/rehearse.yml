@@ -5,17 +5,17 @@
 # A rehearsal: a migration up to its point of no return, after which the nodes start as before.
 - name: Begin, unless too many services have failed before
   ansible.builtin.import_tasks: steps/gate.yml
-  vars: {timelock_way: rehearse}
+  vars: {timelock_procedure: rehearse}
 
 - name: (1/6) Prepare
   ansible.builtin.include_tasks: steps/prepare.yml
   vars: {timelock_step: prepare}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (2/6) Hold, stop, prove offline
   ansible.builtin.include_tasks: steps/stop.yml
   vars: {timelock_step: stop}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (3/6) Read TS
   ansible.builtin.import_tasks: steps/by_coordinator.yml
@@ -24,16 +24,21 @@
 - name: (4/6) Try to start the held nodes
   ansible.builtin.include_tasks: steps/rehearsal/try_hold.yml
   vars: {timelock_step: try_hold}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (5/6) Start the nodes as before
   ansible.builtin.include_tasks: steps/rehearsal/start_as_before.yml
   vars: {timelock_step: start_as_before}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (6/6) Report
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: rehearsal_report, timelock_step_file: steps/rehearsal/rehearsal_report.yml}
 
-- name: Recover from a failure, or see that the first wave stays up
-  ansible.builtin.import_tasks: steps/end.yml
+- name: After a failure, put the service back, or leave it held
+  ansible.builtin.include_tasks: failure/recover.yml
+  run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
+  when: [timelock_has_failed, timelock_needs_recovery]
+
+- name: See that the first wave stays up
+  ansible.builtin.import_tasks: steps/gate_second_wave.yml

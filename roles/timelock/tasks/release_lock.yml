@@ -18,7 +18,7 @@
   # Not timelock_delegate: only the controller can see whether the run is alive.
   delegate_to: "{{ timelock_via or 'localhost' }}"
   become: false
-  register: timelock_freed
+  register: timelock_lock_releases
   failed_when: false
   no_log: true
   run_once: true
@@ -27,7 +27,7 @@
   run_once: true
   vars:
     timelock_locks: >-
-      {{ timelock_freed.results | atlasdb.timelock.released_locks(
+      {{ timelock_lock_releases.results | atlasdb.timelock.released_locks(
          ansible_play_hosts_all | intersect(groups['atlasdb_services']) | atlasdb.timelock.fleet_nodes(hostvars)) }}
   block:
     - name: Fail if a lock could not be released

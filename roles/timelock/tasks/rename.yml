@@ -5,22 +5,22 @@
 # A rename: from one namespace of TimeLock to another, with the counter.
 - name: Begin, unless too many services have failed before
   ansible.builtin.import_tasks: steps/gate.yml
-  vars: {timelock_way: rename}
+  vars: {timelock_procedure: rename}
 
 - name: (1/8) Prepare
   ansible.builtin.include_tasks: steps/prepare.yml
   vars: {timelock_step: prepare}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (2/8) Hold, stop, prove offline
   ansible.builtin.include_tasks: steps/stop.yml
   vars: {timelock_step: quiet_stop}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: See that nobody else uses the store or TimeLock
   ansible.builtin.include_tasks: steps/prove_idle.yml
   vars: {timelock_step: quiet_stop}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (3/8) Take the last timestamp of the old namespace
   ansible.builtin.import_tasks: steps/by_coordinator.yml
@@ -35,28 +35,35 @@
   vars: {timelock_step: rename_read_back, timelock_step_file: steps/rename_read_back.yml}
 
 - name: Put back a service that has failed so far
-  ansible.builtin.import_tasks: failure/so_far.yml
-  vars: {timelock_step: put_back}
+  ansible.builtin.include_tasks: failure/recover.yml
+  run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
+  when: [timelock_has_failed, timelock_needs_recovery]
 
 # From here on only a rename leads on, or back.
 - name: (6/8) Configure, and restart one node
   ansible.builtin.import_tasks: steps/restart_first.yml
   vars: {timelock_step: restart_first}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (7/8) Configure and restart the other nodes
   ansible.builtin.include_tasks: steps/restart_others.yml
   vars: {timelock_step: restart_others}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (8/8) Report
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: rename_report, timelock_step_file: steps/report.yml}
 
-- name: Recover from a failure, or see that the first wave stays up
-  ansible.builtin.import_tasks: steps/end.yml
+- name: After a failure, put the service back, roll it back, or leave it held
+  ansible.builtin.include_tasks: failure/recover.yml
+  vars: {timelock_may_roll_back: true}
+  run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
+  when: [timelock_has_failed, timelock_needs_recovery]
+
+- name: See that the first wave stays up
+  ansible.builtin.import_tasks: steps/gate_second_wave.yml
 
 # Earlier releases offered this entry point for any procedure. It comes last, since skipped steps overwrite results.
 - name: Take another procedure, if the plan has one
   ansible.builtin.include_tasks: handover.yml
-  when: timelock_planned_way != 'rename'
+  when: timelock_planned_procedure != 'rename'

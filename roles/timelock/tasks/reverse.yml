@@ -5,32 +5,33 @@
 # A rollback: from TimeLock to the embedded timestamps, with the counter.
 - name: Begin, unless too many services have failed before
   ansible.builtin.import_tasks: steps/gate.yml
-  vars: {timelock_way: reverse}
+  vars: {timelock_procedure: reverse}
 
 - name: (1/7) Prepare
   ansible.builtin.include_tasks: steps/prepare.yml
   vars: {timelock_step: prepare}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (2/7) Hold, stop, prove offline
   ansible.builtin.include_tasks: steps/stop.yml
   vars: {timelock_step: quiet_stop}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: See that nobody else uses the store or TimeLock
   ansible.builtin.include_tasks: steps/prove_idle.yml
   vars: {timelock_step: quiet_stop}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: Put back a service that has failed so far
-  ansible.builtin.import_tasks: failure/so_far.yml
-  vars: {timelock_step: put_back}
+  ansible.builtin.include_tasks: failure/recover.yml
+  run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
+  when: [timelock_has_failed, timelock_needs_recovery]
 
 # From here on the service can only finish its rollback.
 - name: (3/7) Configure for embedded timestamps
   ansible.builtin.include_tasks: rollback/configure.yml
   vars: {timelock_step: reverse_configure}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (4/7) Make the bound live, above TimeLock
   ansible.builtin.import_tasks: steps/by_coordinator.yml
@@ -39,21 +40,26 @@
 - name: (5/7) Start the nodes
   ansible.builtin.include_tasks: rollback/start.yml
   vars: {timelock_step: reverse_start_first}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (6/7) See that all nodes serve
   ansible.builtin.include_tasks: rollback/all_serve.yml
   vars: {timelock_step: reverse_start_others}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (7/7) Report
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: reverse_report, timelock_step_file: rollback/open_and_report.yml}
 
-- name: Recover from a failure, or see that the first wave stays up
-  ansible.builtin.import_tasks: steps/end.yml
+- name: After a failure, put the service back, or leave it held
+  ansible.builtin.include_tasks: failure/recover.yml
+  run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
+  when: [timelock_has_failed, timelock_needs_recovery]
+
+- name: See that the first wave stays up
+  ansible.builtin.import_tasks: steps/gate_second_wave.yml
 
 # Earlier releases offered this entry point for any procedure. It comes last, since skipped steps overwrite results.
 - name: Take another procedure, if the plan has one
   ansible.builtin.include_tasks: handover.yml
-  when: timelock_planned_way != 'reverse'
+  when: timelock_planned_procedure != 'reverse'

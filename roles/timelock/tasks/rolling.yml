@@ -5,21 +5,26 @@
 # A rolling rehearsal (timelock_rehearse_rolling): each node in turn is held, tried and started as before.
 - name: Begin, unless too many services have failed before
   ansible.builtin.import_tasks: steps/gate.yml
-  vars: {timelock_way: rolling}
+  vars: {timelock_procedure: rolling}
 
 - name: (1/3) Prepare
   ansible.builtin.include_tasks: steps/prepare.yml
   vars: {timelock_step: prepare}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (2/3) Restart one node after the other
   ansible.builtin.include_tasks: steps/rolling/node_by_node.yml
   vars: {timelock_step: node_by_node}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (3/3) Report
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: rehearsal_report, timelock_step_file: steps/rehearsal/rehearsal_report.yml}
 
-- name: Recover from a failure, or see that the first wave stays up
-  ansible.builtin.import_tasks: steps/end.yml
+- name: After a failure, put the service back, or leave it held
+  ansible.builtin.include_tasks: failure/recover.yml
+  run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
+  when: [timelock_has_failed, timelock_needs_recovery]
+
+- name: See that the first wave stays up
+  ansible.builtin.import_tasks: steps/gate_second_wave.yml

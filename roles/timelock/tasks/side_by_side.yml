@@ -8,6 +8,6 @@
     plan: "{{ timelock_planned }}"
     max_failed: "{{ timelock_max_failed_services }}"
   throttle: "{{ hostvars['localhost'].timelock_at_once }}"
-  register: timelock_played
+  register: timelock_service_play
   # The recap counts the changes of the steps themselves.
   changed_when: false

@@ -13,7 +13,7 @@
     timelock_direction: migrate
     timelock_rehearsing: false
     timelock_repair: false
-    timelock_has_turned: false
+    timelock_is_rolling_back: false
     timelock_starts_nodes: false
   run_once: "{{ timelock_is_last_node }}"
   when: timelock_to_read.nodes | length > 0 and not ansible_check_mode

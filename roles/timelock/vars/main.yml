@@ -6,8 +6,9 @@
 timelock_first_plan: >-
   {{ hostvars['localhost'].timelock_plan | default(undef('no plan' | atlasdb.timelock.refusal_for)) }}
 timelock_run_id: "{{ timelock_first_plan.run_id }}"
-timelock_way_out: "{{ timelock_direction if timelock_direction in ['resume', 'abort'] else '' }}"
-timelock_playbook: "{{ timelock_way_out ~ '.yml' if timelock_way_out else timelock_procedure_playbook }}"
+timelock_resume_or_abort: "{{ timelock_direction if timelock_direction in ['resume', 'abort'] else '' }}"
+timelock_playbook: >-
+  {{ timelock_resume_or_abort ~ '.yml' if timelock_resume_or_abort else timelock_procedure_playbook }}
 
 # A condition on the playbook's import may differ between hosts, and need not be defined for localhost. Ansible gives a
 # task to one host after the other, up to the first for which run_once is true.
@@ -20,7 +21,7 @@ timelock_is_left_out: >-
 timelock_acts_for_all: "{{ not timelock_is_left_out or timelock_is_last_node }}"
 
 # What is asked for the service: what the playbook is for, or what resume.yml or abort.yml has chosen by its record.
-timelock_choices: "{{ hostvars['localhost'].timelock_chosen_ways | default({}) }}"
+timelock_choices: "{{ hostvars['localhost'].timelock_choices_by_service | default({}) }}"
 timelock_request: >-
   {{ timelock_choices.get(atlasdb_service_name | default('') | string)
        or {'direction': 'migrate', 'repair': false, 'rehearsal': none}
@@ -29,10 +30,10 @@ timelock_request: >-
            'rehearsal': ('rolling' if timelock_rehearse_rolling | bool else 'whole')
                         if timelock_rehearsing | default(false) else none} }}
 timelock_reversing: >-
-  {{ timelock_request.direction in (['reverse', 'migrate'] if timelock_has_turned | default(false) else ['reverse']) }}
+  {{ timelock_request.direction in (['reverse', 'migrate'] if timelock_is_rolling_back else ['reverse']) }}
 timelock_renaming: "{{ timelock_request.direction == 'rename' }}"
 timelock_new_namespace: >-
-  {{ '' if not timelock_renaming else timelock_planned.renamed_from if timelock_has_turned | default(false)
+  {{ '' if not timelock_renaming else timelock_planned.renamed_from if timelock_is_rolling_back
      else timelock_request.rename_to | default(timelock_rename_to) }}
 timelock_rehearsal: "{{ timelock_request.rehearsal }}"
 timelock_procedure_playbook: >-
@@ -46,7 +47,7 @@ timelock_verdict: >-
 timelock_called: >-
   {{ timelock_playbook ~ (' -e ' ~ ('timelock_rename_to=' ~ timelock_rename_to) | quote
        if timelock_direction == 'rename'
-     else ' -e timelock_rehearse_rolling=true' if timelock_rehearsal == 'rolling' and not timelock_way_out
+     else ' -e timelock_rehearse_rolling=true' if timelock_rehearsal == 'rolling' and not timelock_resume_or_abort
      else ' -e timelock_lost=true' ~ (' -e timelock_highest_issued=' ~ timelock_highest_issued | quote
           if timelock_highest_issued else '') if timelock_is_lost else '') }}
 timelock_is_lost: "{{ timelock_lost | bool and timelock_direction in ['reverse', 'resume', 'abort'] }}"
@@ -68,7 +69,7 @@ timelock_client_block:
 
 # The service, before its first step. One template takes less time than one for each key.
 timelock_planned: "{{ hostvars['localhost'].timelock_plan.services[atlasdb_service_name] }}"
-timelock_planned_way: "{{ hostvars['localhost'].timelock_ways.get(atlasdb_service_name) }}"
+timelock_planned_procedure: "{{ hostvars['localhost'].timelock_procedures.get(atlasdb_service_name) }}"
 timelock_settings: >-
   {{ {
     'service': atlasdb_service_name,
@@ -77,7 +78,7 @@ timelock_settings: >-
     'other_clients': timelock_planned.known_clients,
     'run_id': timelock_run_id,
     'direction': timelock_request.direction,
-    'way': timelock_planned_way,
+    'procedure': timelock_planned_procedure,
     'playbook': timelock_procedure_playbook,
     'timelock': timelock_connection,
     'take_over': timelock_take_over_run or none,
@@ -97,36 +98,42 @@ timelock_settings: >-
   } }}
 
 # The service during its steps. Only these read other nodes' results: see module_utils/procedures/arguments.py.
-timelock_known: "{{ timelock_settings | atlasdb.timelock.known_so_far(hostvars) }}"
-timelock_results: "{{ timelock_settings | atlasdb.timelock.node_results(hostvars) }}"
-timelock_namespace: "{{ timelock_known.namespace }}"
+timelock_context: "{{ timelock_settings | atlasdb.timelock.known_so_far(hostvars) }}"
+timelock_node_results: "{{ timelock_settings | atlasdb.timelock.node_results(hostvars) }}"
+timelock_namespace: "{{ timelock_context.namespace }}"
 timelock_of_coordinator: "{{ hostvars[timelock_coordinator] }}"
 # A hook may take its node out of the play. Without its coordinator a service takes no further step.
-timelock_goes_on: "{{ timelock_has_begun and not timelock_has_failed and timelock_coordinator in ansible_play_hosts }}"
-# A step of the coordinator needs the other nodes only to look at the store's hosts, or to renew their proofs.
-timelock_needs_all: >-
+timelock_can_continue: >-
+  {{ timelock_has_begun and not timelock_has_failed and timelock_coordinator in ansible_play_hosts }}
+# A step of the coordinator needs the other nodes only to probe the store's hosts, or to renew their proofs.
+timelock_needs_all_nodes: >-
   {{ timelock_step in ['invalidate', 'read_back', 'rename_read_back'] and timelock_settings.view.kind == 'hosts'
-     or timelock_step == 'invalidate' and not timelock_are_young }}
-timelock_are_young: "{{ timelock_of_coordinator.timelock_forwarded.young | default(true) }}"
-timelock_awaits_put_back: >-
+     or timelock_step == 'invalidate' and not timelock_proofs_are_fresh }}
+timelock_proofs_are_fresh: "{{ timelock_of_coordinator.timelock_forwarded.young | default(true) }}"
+
+# After a failure: see tasks/failure/recover.yml. Only the end of a migration or rename may roll back.
+timelock_may_roll_back: false
+timelock_is_rolling_back: false
+timelock_needs_rollback: "{{ timelock_of_coordinator.timelock_recovery.turns_back | default(false) }}"
+timelock_needs_recovery: >-
   {{ timelock_has_failed and timelock_coordinator in ansible_play_hosts
-     and timelock_of_coordinator.timelock_left | default(none) is falsy }}
+     and (timelock_of_coordinator.timelock_recovery | default(none) is falsy or timelock_needs_rollback) }}
 
 # A node that was lost in the first step gets neither its hook, which would fail, nor its stop.
 timelock_stops: "{{ timelock_part.stops and not atlasdb_staged.unreachable | default(false) }}"
 # The coordinator's steps name the nodes that may start: see module_utils/planning/starts.py.
 timelock_starts_first: "{{ inventory_hostname in timelock_of_coordinator.timelock_read_back.nodes | default([]) }}"
-timelock_next_nodes: "{{ timelock_of_coordinator.timelock_serving_first.next | default([]) }}"
+timelock_next_nodes: "{{ timelock_of_coordinator.timelock_first_start.next | default([]) }}"
 # The proof that store and TimeLock were read back, without which a node refuses its new file. A client that is to
 # migrate itself gets the proofs that an invalidation would require. In a rollback the node has its file already.
 timelock_handover: >-
   {{ timelock_part.run if timelock_settings.direction == 'reverse'
-     else timelock_of_coordinator.timelock_handed_over.handover
+     else timelock_of_coordinator.timelock_client_migration.handover
        | default(timelock_of_coordinator.timelock_read_back.handover)
        | default(timelock_of_coordinator.timelock_read_back.first_handover) | default({}) }}
 
-# The nodes divide the store's hosts among them, to look at them in parallel.
-timelock_store_look:
+# The nodes divide the store's hosts among them, to probe them in parallel.
+timelock_store_probe:
   hosts: >-
     {{ (timelock_settings.view.hosts | default([]))[timelock_settings.nodes.index(inventory_hostname)
        :: timelock_settings.nodes | length] }}

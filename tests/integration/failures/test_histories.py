@@ -6,9 +6,10 @@
 from __future__ import annotations
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.results import VARIABLES
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import steps_of
 
-from histories.controller import simulating
+from histories.controller import Run, simulating
 from histories.history import Command, Event, History
 from histories.known import CASES, MIGRATE, ONE, RENAME, RESUME, THREE, TWO, killed
 from histories.search import Draw, replay, shrink
@@ -49,6 +50,23 @@ def test_a_history_goes_wrong_only_without_its_mend(name):
 def test_the_known_histories_end_well_with_each_option(option):
     findings = [replay(case.history._replace(options=(option,))) for case in CASES.values()]
     assert [finding.story for finding in findings if finding] == []
+
+
+@pytest.mark.parametrize("commands", [(MIGRATE,), (MIGRATE, Command(RENAME))], ids=["migration", "rename"])
+def test_no_result_of_a_failed_attempt_stands_in_for_one_of_its_rollback(commands, monkeypatch):
+    """The first task after the end of the first attempt finds no result among the variables of any node."""
+    *before, last = commands
+    perform, found = Run.perform, []
+
+    def watch(run, task, host, value_of):
+        if value_of("timelock_is_rolling_back") and not found:
+            found.append([name for own in run.hostvars.values() for name in VARIABLES.values() if own.get(name)])
+        return perform(run, task, host, value_of)
+
+    monkeypatch.setattr(Run, "perform", watch)
+    simulation = after(*before, last._replace(events=(Event("break_new_file", step="restart_first"),)))
+    assert found == [[]]
+    assert "the run has rolled it back" in simulation.screen.text and len(serving(simulation)) == 3
 
 
 def test_the_sessions_of_a_node_that_an_earlier_hold_let_go_stop_a_rename():

@@ -30,7 +30,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import i
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.failed_services import (
     plain_command_lines,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.arguments import registered_options
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.arguments import gather_arguments
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handover_check import handover_check
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handover_step import handover_step
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
@@ -266,8 +266,8 @@ class Run(Interpreter):
 
     def _handover_step(self, host, arguments):
         settings = self.hostvars[host]["timelock_settings"]
-        options = registered_options(settings, [self.hostvars[node] for node in settings["nodes"]], [])
-        return _without_crash(handover_step({**options, **arguments}, self._caller(host)))
+        registered = gather_arguments(settings, [self.hostvars[node] for node in settings["nodes"]], [])
+        return _without_crash(handover_step(arguments, self._caller(host), registered))
 
     def _fleet_plan(self, host, arguments):
         return _without_crash(operation.attempt(fleet_plan.fleet_plan, arguments, self._caller(host)))

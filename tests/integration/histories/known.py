@@ -56,14 +56,15 @@ CASES = {
             killed("resume.yml", "stop"), ABORT, Event("come_back", ONE),
         ],
         Edit(
-            "procedures/standing.py", '"nodes": sides,', '"nodes": dict(zip(known.nodes, map(sides.get, known.nodes))),'
+            "procedures/standing.py", '"nodes": sides,',
+            '"nodes": dict(zip(context.nodes, map(sides.get, context.nodes))),'
         ),
     ),
     "a held file allows nothing that is unsafe": _case(
         [MIGRATE, killed(RENAME, "restart_first"), Event("lose_ssh", THREE), Event("release", THREE), RESUME],
         Edit("node/files/hold.py", "playbook not in _AS_IT_WAS", "playbook == 'reverse.yml'"),
         Edit("node/files/hold.py", "_AS_IT_WAS[playbook]", "_AS_IT_WAS.get(playbook, 'has its new namespace yet')"),
-        Edit("procedures/coordinator.py", "_may_be_on_old_namespace(caller, given.known)"),
+        Edit("procedures/coordinator.py", "_may_be_on_old_namespace(caller, inputs.context)"),
     ),
     "a second timestamp service keeps the nodes held": _case(
         [Command("migrate.yml", (Event("start_stray", None, "fast_forward"),)), ABORT],
@@ -71,7 +72,7 @@ CASES = {
     ),
     "a rollback leaves the store closed": _case(
         [MIGRATE, Command("reverse.yml"), Event("deploy_for_timelock", THREE)],
-        Edit("procedures/rollback.py", "not known.reverse_opens_store"),
+        Edit("procedures/rollback.py", "not context.reverse_opens_store"),
     ),
     "a rollback that waits for a lost node turns around": _case(
         [killed("migrate.yml", "restart_others"), Command("abort.yml", (Event("lose_ssh", THREE, "quiet_stop"),))],

@@ -572,9 +572,11 @@ GUARDS = {
         f"{EFFECTS}::test_a_rollback_does_not_move_a_bound_that_embedded_nodes_may_use",
     ),
     # The steps
-    "no_lock_is_taken_for_a_refused_plan": Guard("procedures/prepare.py", "require_planned(given.plan)", STEPS, "pass"),
+    "no_lock_is_taken_for_a_refused_plan": Guard(
+        "procedures/prepare.py", "require_planned(inputs.plan)", STEPS, "pass",
+    ),
     "no_other_way_has_begun_since_the_plan": Guard(
-        "procedures/prepare.py", "require_same_procedure(given.lock.document if given.lock else {}, known.direction)",
+        "procedures/prepare.py", "require_same_procedure(inputs.lock.document, context.direction)",
         STEPS, "pass",
     ),
     "no_node_starts_beside_one_on_another_side": Guard(
@@ -584,7 +586,7 @@ GUARDS = {
         "procedures/standing.py", "plan.only_back or node not in plan.accounted_for", STEPS,
     ),
     "a_node_that_may_have_served_at_the_goal_is_not_held_on_record": Guard(
-        "procedures/standing.py", "in _with_file_for_goal(known)", f"{UNITS}/procedures/test_standing.py", "in ()",
+        "procedures/standing.py", "in _with_file_for_goal(context)", f"{UNITS}/procedures/test_standing.py", "in ()",
     ),
     "none_is_put_back_beside_a_node_that_has_staged_nothing": Guard(
         "procedures/standing.py", " or went_wrong(staged[node])", f"{UNITS}/procedures/test_standing.py", "",
@@ -608,7 +610,7 @@ GUARDS = {
         "planning/service.py", "len(unread) == len(present.absent)", f"{PLAN}/test_sides.py", "True",
     ),
     "the_next_node_to_try_has_its_side_on_record": Guard(
-        "procedures/standing.py", ", *given.serving_first.next", f"{UNITS}/procedures/test_standing.py", "",
+        "procedures/standing.py", ", *inputs.first_start.next", f"{UNITS}/procedures/test_standing.py", "",
     ),
     "a_way_out_holds_only_for_what_it_was_chosen_for": Guard(
         "planning/fleet.py", 'plan.choice != settings["choices"].get(service.name)', f"{PLAN}/test_ways_out.py",
@@ -642,32 +644,34 @@ GUARDS = {
         "planning/confirmation.py", "node.running or node.serves_unseen", f"{PLAN}/test_confirmation.py",
     ),
     "a_session_may_be_of_the_old_namespace": Guard(
-        "procedures/coordinator.py", "_may_be_on_old_namespace(caller, given.known)", STEPS,
+        "procedures/coordinator.py", "_may_be_on_old_namespace(caller, inputs.context)", STEPS,
     ),
     "no_node_is_put_back_beside_a_second_service": Guard(
-        "procedures/failure/recover.py", "check_second_service(caller, given, store)", STEPS,
+        "procedures/failure/recover.py", "check_second_service(caller, inputs, store)", STEPS,
     ),
-    "leave_to_start_is_on_record": Guard("procedures/migrate.py", ", **leave_for_goal(given, is_open=True)", STEPS, ""),
+    "leave_to_start_is_on_record": Guard(
+        "procedures/migrate.py", ", **leave_for_goal(inputs, is_open=True)", STEPS, "",
+    ),
     "leave_to_go_back_is_on_record": Guard(
-        "procedures/failure/recover.py", "given.bound.ts or given.idle_so_far.nodes or ", STEPS, "False and ",
+        "procedures/failure/recover.py", "inputs.bound.ts or inputs.idle.nodes or ", STEPS, "False and ",
     ),
     "a_node_that_stays_held_is_proved_gone": Guard("procedures/rollback.py", "not set(stopped) <= set(going)", STEPS),
-    "the_intent_is_on_record": Guard("procedures/prepare.py", "**_intent(known), ", STEPS, ""),
+    "the_intent_is_on_record": Guard("procedures/prepare.py", "**_intent(context), ", STEPS, ""),
     "a_rehearsal_asks_timelock_nothing": Guard("procedures/prepare.py", "if plan.rehearsal:", STEPS, "if False:"),
     "every_node_is_proved_gone": Guard(
-        "procedures/standing.py", "proofs_of(given, taking_part(given, plan.nodes_to_stop), given.stopped)", STEPS,
+        "procedures/standing.py", "proofs_of(inputs, taking_part(inputs, plan.nodes_to_stop), inputs.offline)", STEPS,
         "[]",
     ),
     "ts_is_read_when_nobody_uses_the_store": Guard(
-        "procedures/migrate.py", "bound.proofs = prove_offline(caller, given)", STEPS, "pass",
+        "procedures/migrate.py", "bound.proofs = prove_offline(caller, inputs)", STEPS, "pass",
     ),
     "ts_is_on_record": Guard("procedures/migrate.py", '"numbers": {"bound": bound.ts}, ', STEPS, ""),
     "the_sessions_are_checked_again_before_the_invalidation": Guard(
-        "procedures/migrate.py", "(proofs=prove_offline(caller, given))", STEPS, "(proofs=given.bound.proofs)",
+        "procedures/migrate.py", "(proofs=prove_offline(caller, inputs))", STEPS, "(proofs=inputs.bound.proofs)",
     ),
     "the_read_back_checks_the_sessions": Guard(
-        "procedures/migrate.py", "found.proofs = prove_alone(caller, given)", STEPS,
-        "found.proofs = list(given.bound.proofs)",
+        "procedures/migrate.py", "found.proofs = prove_alone(caller, inputs)", STEPS,
+        "found.proofs = list(inputs.bound.proofs)",
     ),
     "the_store_that_is_read_back_is_the_same_one": Guard(
         "procedures/checks/migration.py", 'later_identity(expected["identity"], store["identity"])', STEPS, "pass",
@@ -676,22 +680,22 @@ GUARDS = {
         "procedures/migrate.py", 'checks.require_moved(serving[0], fresh["moved"], fresh)', STEPS, "pass",
     ),
     "a_client_that_migrates_itself_needs_the_proofs_of_an_invalidation": Guard(
-        "procedures/automated.py", "prove_offline(caller, given)", STEPS, "given.bound.proofs",
+        "procedures/automated.py", "prove_offline(caller, inputs)", STEPS, "inputs.bound.proofs",
     ),
     "a_client_that_migrates_itself_is_on_record_first": Guard(
         "procedures/automated.py", '{"own_migration": True}', STEPS, "{}",
     ),
     "a_namespace_is_left_when_nobody_has_a_session": Guard(
-        "procedures/leave_namespace.py", "gone + prove_alone(caller, given)", STEPS, "gone",
+        "procedures/leave_namespace.py", "gone + prove_alone(caller, inputs)", STEPS, "gone",
     ),
     "the_quiet_period_passes": Guard(
-        "procedures/leave_namespace.py", "quiet_seconds=known.outage.quiet_wait", STEPS, "quiet_seconds=0",
+        "procedures/leave_namespace.py", "quiet_seconds=context.outage.quiet_wait", STEPS, "quiet_seconds=0",
     ),
     "the_last_timestamp_follows_the_one_before_without_a_gap": Guard(
         "procedures/leave_namespace.py", "quiet_since=idle.left, ", STEPS, "",
     ),
     "an_idle_client_is_found_by_what_it_writes_down": Guard(
-        "procedures/leave_namespace.py", "timestamp_info(caller, kvs=known.kvs, written_before=idle.written)", STEPS,
+        "procedures/leave_namespace.py", "timestamp_info(caller, kvs=context.kvs, written_before=idle.written)", STEPS,
         "pass",
     ),
     "a_bound_is_made_live_far_above_timelock": Guard(
@@ -700,7 +704,7 @@ GUARDS = {
     "a_live_bound_is_guarded_until_all_nodes_serve": Guard(
         "procedures/rollback.py", "guarded=True", STEPS, "guarded=False",
     ),
-    "a_rollback_leaves_the_store_closed": Guard("procedures/rollback.py", "not known.reverse_opens_store", STEPS),
+    "a_rollback_leaves_the_store_closed": Guard("procedures/rollback.py", "not context.reverse_opens_store", STEPS),
     "a_raise_leaves_the_store_closed": Guard("stores/cassandra/store.py", "guarded or state.guarded", STEPS, "guarded"),
     "a_closed_store_is_opened_for_a_client_only_at_ts": Guard(
         "operations/timestamp_open.py", "number != expected", STEPS,
@@ -709,7 +713,7 @@ GUARDS = {
         "procedures/rollback.py", "if raise_to is not None:", STEPS, "if False:",
     ),
     "the_nodes_take_a_block_before_the_store_is_opened": Guard(
-        "procedures/rollback.py", "if not given.plan.live:", STEPS, "if False:",
+        "procedures/rollback.py", "if not inputs.plan.live:", STEPS, "if False:",
     ),
     "the_last_timestamp_of_a_namespace_is_above_all_that_is_known": Guard(
         "procedures/checks/start_proofs.py", 'require_above_known(plan, last, "timelock-behind-backup")', STEPS, "pass",
@@ -721,7 +725,7 @@ GUARDS = {
         "procedures/rolling.py", "require_one_cluster(node, used, fresh)", STEPS, "pass",
     ),
     "a_lost_invalidation_is_made_to_fail_before_nodes_are_put_back": Guard(
-        "procedures/failure/recover.py", "raised = _raise_bound(caller, given)", STEPS, "pass",
+        "procedures/failure/recover.py", "raised = _raise_bound(caller, inputs)", STEPS, "pass",
     ),
     "the_raise_after_a_lost_invalidation_takes_none_back": Guard(
         "procedures/failure/recover.py", "raise_only=True", STEPS, "raise_only=False",
@@ -730,10 +734,10 @@ GUARDS = {
         "procedures/failure/decision.py", "else plan.has_served", STEPS, "else False",
     ),
     "a_failed_rename_is_over_only_when_every_node_is_switched": Guard(
-        "procedures/failure/recover.py", " and _all_are_switched(given)", f"{UNITS}/procedures/test_failure.py", "",
+        "procedures/failure/recover.py", " and _all_are_switched(inputs)", f"{UNITS}/procedures/test_failure.py", "",
     ),
     "a_rename_whose_namespace_does_not_move_is_not_over": Guard(
-        "procedures/failure/recover.py", ' and any(start.get("failed") for start in given.started)',
+        "procedures/failure/recover.py", ' and any(start.get("failed") for start in inputs.online)',
         f"{UNITS}/procedures/test_failure.py", "",
     ),
     "a_lost_answer_stays_unknown_when_the_store_is_asked_again": Guard(
@@ -743,8 +747,8 @@ GUARDS = {
         "procedures/arguments.py", " and not plan.sessions_recalled", f"{UNITS}/procedures/test_arguments.py", "",
     ),
     "a_client_that_did_not_migrate_is_invalidated_for": Guard(
-        "procedures/failure/recover.py", "invalidate(caller, given._replace(known=known, forwarded=Forwarded.of(fresh)))",
-        STEPS, "None",
+        "procedures/failure/recover.py",
+        "invalidate(caller, replace(inputs, context=context, forwarded=Forwarded.of(fresh)))", STEPS, "None",
     ),
     "no_node_is_put_back_once_another_may_be_on_timelock": Guard(
         "procedures/failure/decision.py", "if _may_be_on_timelock(plan, starts)",

@@ -133,5 +133,5 @@ def test_the_plan_says_what_a_reader_would_cost_the_invalidation(servers, kvs, c
 def test_a_reader_on_a_standby_survives_the_plan_and_a_whole_rehearsal(lab, servers, kvs, tmp_path):
     with fleet(lab, tmp_path, 1) as services, long_reader(servers, services.services[0].name) as reader:
         run = services.play("rehearse.yml")
-        assert run.ok and "such as pg_dump" in run.output.partition("(1/6)")[0], run.tail
+        assert run.ok and "such as pg_dump" in run.output.partition("(1/")[0], run.tail
         assert has_survived(servers, reader)

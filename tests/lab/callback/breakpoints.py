@@ -33,7 +33,7 @@ description:
 PATIENCE_SECONDS = 3600
 WAYS = ("migrate", "automated", "reverse", "automatic", "rename", "rename_back", "new_list", "rehearse", "rolling")
 AROUND_A_STEP = tuple(
-    f"{name}.yml" for name in (*WAYS, "abort", "handover", "by_coordinator", "so_far", "end", "note", "roll_back")
+    f"{name}.yml" for name in (*WAYS, "abort", "handover", "by_coordinator", "gate_second_wave", "note")
 )
 
 

@@ -27,7 +27,7 @@ class Watch(NamedTuple):
     @classmethod
     def of(cls, recorded: Recorded) -> Watch | None:
         """From the last step; None unless the steps have started all nodes, or put them back."""
-        left = recorded.get("timelock_left")
+        left = recorded.get("timelock_recovery")
         if left and (not left.get("as_it_was") or left.get("way") == "untouched"):
             return None
         last = left or recorded.get("timelock_released") or {}
@@ -42,7 +42,7 @@ class Watch(NamedTuple):
 def is_urgent(recorded_by_service: Mapping[str, Recorded]) -> bool:
     """Whether a failed service was not put back, and so waits for the operator."""
     return any(
-        (recorded.get("timelock_left") or {}).get("as_it_was") is False for recorded in recorded_by_service.values()
+        (recorded.get("timelock_recovery") or {}).get("as_it_was") is False for recorded in recorded_by_service.values()
     )
 
 

@@ -93,9 +93,9 @@ def outcome(service: ServicePlan, voice: dict) -> str:
         return REVERSED if service.store == ACTIVE else MIGRATED
     if service.todo not in MOVES:
         return service.todo
-    if _has_ended_well(voice) and "timelock_given_up" not in voice:
+    if _has_ended_well(voice) and "timelock_first_attempt" not in voice:
         return DONE.get(service.todo, MIGRATED)
-    return FAILED if {"timelock_failure", "timelock_lock", "timelock_given_up"} & set(voice) else NOT_BEGUN
+    return FAILED if {"timelock_failure", "timelock_lock", "timelock_first_attempt"} & set(voice) else NOT_BEGUN
 
 
 def _has_ended_well(voice: dict) -> bool:
@@ -192,7 +192,7 @@ def _confirmed(service: ServicePlan, voice: dict, end: dict, now: ServicePlan | 
         return {"watched_seconds": seconds_watched(now, voice)}
     if not wrong and end["turned_back"]:
         return {"left": f"{end['left']}: the service serves as before"}
-    if not wrong and (voice.get("timelock_left") or {}).get("as_it_was") and end["left"].startswith(WAS_PUT_BACK):
+    if not wrong and (voice.get("timelock_recovery") or {}).get("as_it_was") and end["left"].startswith(WAS_PUT_BACK):
         return {"left": f"{WAS_PUT_BACK}: the service runs as before{end['left'][len(WAS_PUT_BACK) :]}"}
     return {}
 
@@ -236,8 +236,8 @@ def _in_part(service: ServicePlan, voice: dict, end: dict, now: ServicePlan | No
     """The nodes that are ``missing`` from a service that has failed, and whether the others have arrived."""
     if not now or end["outcome"] != FAILED:
         return {"missing": {}, "in_part": None}
-    missing = missing_nodes(now, (voice.get("timelock_left") or {}).get("nodes_down") or {})
-    has_not_turned = "timelock_given_up" not in voice and not status_of(now)["alarming"]
+    missing = missing_nodes(now, (voice.get("timelock_recovery") or {}).get("nodes_down") or {})
+    has_not_turned = "timelock_first_attempt" not in voice and not status_of(now)["alarming"]
     return {"missing": missing, "in_part": arrived_in_part(service, now) if has_not_turned else None}
 
 
@@ -274,7 +274,7 @@ def _failed(
     if down := downtime(service, end, now):
         result += f" {down[0].upper()}{down[1:]}."
     causes = [end["failure"]] if end["failure"] else [_told(one) for one in refusals[:1]]
-    if "timelock_given_up" in voice and "timelock_failure" in voice:
+    if "timelock_first_attempt" in voice and "timelock_failure" in voice:
         second = _told(voice["timelock_failure"])
         is_the_same = summarize(second) == summarize(causes[0])
         why = "for the same cause." if is_the_same else f"too: {summarize(second)}"
@@ -302,7 +302,7 @@ def _end(service: ServicePlan, voice: dict, times: dict) -> dict:
     # A coordinator is silent only if Ansible has dropped it, which happens only in the hooks that _LOST names.
     silent = came == FAILED and (not failure or voice.get("timelock_told_by_another"))
     lost = _LOST.format(service.coordinator) if silent else None
-    left = voice.get("timelock_left") or {}
+    left, raised = voice.get("timelock_recovery") or {}, voice.get("timelock_raised") or {}
     end = {
         "outcome": came,
         "already": service.todo == NOTHING,
@@ -310,8 +310,8 @@ def _end(service: ServicePlan, voice: dict, times: dict) -> dict:
         "namespace": _namespace(service),
         "renamed_from": None if service.todo == GO_BACK else service.renamed_from,
         "ts": (voice.get("timelock_bound") or {}).get("ts") or as_text(service.backup),
-        "restored_to": (voice.get("timelock_read_back") or {}).get("bound"),
-        "fresh_before_start": as_text((voice.get("timelock_read_back") or {}).get("fresh_timestamp")),
+        "restored_to": raised.get("bound"),
+        "fresh_before_start": as_text((voice.get("timelock_read_back") or raised).get("fresh_timestamp")),
         "outage_seconds": times.get("outage_seconds"),
         "window_seconds": times.get("window_seconds"),
         "down_since": times.get("down_since"),
@@ -325,13 +325,14 @@ def _end(service: ServicePlan, voice: dict, times: dict) -> dict:
         "turned_back": False,
         "accepted_unproven": _accepted(service, voice),
     }
-    return {**end, **_given_up(voice, end)} if "timelock_given_up" in voice else end
+    return {**end, **_given_up(voice, end)} if "timelock_first_attempt" in voice else end
 
 
 def _given_up(voice: dict, end: dict) -> dict:
     """The end of a run that gave up its first start. ``end`` tells of the rollback that it then took."""
-    first = voice["timelock_given_up"]
-    told = {"failure": {"step": first["failure"]["step"], **_told(first["failure"])}, "ts": first["ts"]}
+    first = voice["timelock_first_attempt"]
+    failure = first["timelock_failure"]
+    told = {"failure": {"step": failure["step"], **_told(failure)}, "ts": first["timelock_bound"]["ts"]}
     if _has_ended_well(voice):
         return {**told, "left": "the run has rolled back", "turned_back": True}
     why = f"in step '{end['failure']['step']}': {end['failure']['msg']}" if end["failure"] else "unfinished"
@@ -340,19 +341,20 @@ def _given_up(voice: dict, end: dict) -> dict:
 
 _MAY_ACCEPT = (
     "timelock_invalidated", "timelock_invalidated_instead", "timelock_restored", "timelock_read_back",
-    "timelock_opened", "timelock_chosen",
+    "timelock_raised", "timelock_opened", "timelock_decision",
 )  # fmt: skip
 """The results of steps that need a proof for each node, but accept a reason instead."""
 
 _RECORDED = (
-    "timelock_failure", "timelock_lock", "timelock_released", "timelock_left", "timelock_bound", "timelock_given_up",
-    "timelock_intent", *_MAY_ACCEPT,
+    "timelock_failure", "timelock_lock", "timelock_released", "timelock_recovery", "timelock_bound",
+    "timelock_first_attempt", "timelock_intent", *_MAY_ACCEPT,
 )  # fmt: skip
 
 
 def _accepted(service: ServicePlan, voice: dict) -> str | None:
     restored = voice.get("timelock_restored") or {}
-    given = [(voice.get(name) or {}).get("accepted_unproven") for name in _MAY_ACCEPT]
+    attempts = (voice.get("timelock_first_attempt") or {}, voice)
+    given = [(attempt.get(name) or {}).get("accepted_unproven") for attempt in attempts for name in _MAY_ACCEPT]
     reasons = list(dict.fromkeys(given))
     if service.confirmed_down and (voice.get("timelock_lock") or {}).get("epoch"):
         reasons.append(describe_confirmed(service.confirmed_down, service.nodes))

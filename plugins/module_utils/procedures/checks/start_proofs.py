@@ -15,7 +15,7 @@ from ...refusal import Refusal
 from ...run.operation import Result
 from ...timelock.cluster import require_idle
 from ..results import ReadBack
-from ..step_input import Known
+from ..step_input import ServiceContext
 from .rollback import require_above_known
 
 
@@ -31,7 +31,7 @@ class Evidence(NamedTuple):
     accept_unproven: str | None
 
     @classmethod
-    def of(cls, known: Known, found: ReadBack, timelock_proof: Result | None) -> Evidence:
+    def of(cls, known: ServiceContext, found: ReadBack, timelock_proof: Result | None) -> Evidence:
         """From what a step has ``found`` under the lock of this run."""
         lock = known.run_id, known.epoch
         return cls(found.store, found.proofs, timelock_proof, *lock, known.max_proof_age, known.accept_unproven)

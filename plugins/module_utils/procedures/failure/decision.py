@@ -2,9 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Decides what follows a failed step: the service is put back, rolled back, or stays held.
+"""Decides what follows a failed step: the service is restored, rolled back, or stays held.
 
-It stays held for one of several reasons, which messages.py spells out. Some of these allow a rollback.
+It is restored if it has not passed its point of no return. Any other decision says why the nodes stay held, which
+messages.py spells out. Three of these allow a rollback.
 """
 
 from __future__ import annotations
@@ -23,13 +24,22 @@ from ...stores.record import Document, record_in
 from ..checks.migration import number_of, was_on_timelock
 from ..results import Decision, Lock
 from ..standing import out_of_hand, sides_so_far, was_told
-from ..step_input import Given
+from ..step_input import StepInput
 
-UNTOUCHED, PUT_BACK = "untouched", "back"
-IS_INVALIDATED, MAY_MIGRATE_ITSELF, HALF_RENAMED, HALF_ROLLED_BACK = "forward", "itself", "half_renamed", "as_left"
-NEEDS_REPAIR, IS_OLDER, IS_ACTIVE_AGAIN, IS_SHUT_OUT, UNKNOWN = "repair", "older", "reactivated", "shut_out", "unknown"
-MAY_BE_ELSEWHERE, IS_NOT_ON_RECORD, HAS_SECOND_SERVICE = "elsewhere", "not_on_record", "second_service"
-"""The values of ``way`` in the results of handover_step and handover_check."""
+# The values of ``way`` in the results of handover_step and handover_check.
+UNTOUCHED, RESTORE = "untouched", "back"
+"""The service can serve as before: the run never had its lock, or the nodes get the files that they had."""
+
+FORWARD_ONLY, MAY_MIGRATE_ITSELF, HALF_RENAMED = "forward", "itself", "half_renamed"
+"""The point of no return is passed: the store is invalidated, a client may do that, or a node has the new namespace.
+
+The service cannot be restored. It goes forward, or is rolled back with all proofs.
+"""
+
+HALF_ROLLED_BACK, NEEDS_REPAIR, IS_OLDER, IS_ACTIVE_AGAIN = "as_left", "repair", "older", "reactivated"
+IS_SHUT_OUT, MAY_BE_ELSEWHERE, IS_NOT_ON_RECORD = "shut_out", "elsewhere", "not_on_record"
+HAS_SECOND_SERVICE, UNKNOWN = "second_service", "unknown"
+"""The nodes stay held until a later run."""
 
 FIRST_STARTS = ("restart_first", "own_migration")
 """The steps of a migration in which the first node starts on TimeLock."""
@@ -46,34 +56,34 @@ _BEFORE_ANY_NODE = (
 """The steps of a rollback and of a rename in which no node has its new configuration yet."""
 
 
-def decide(given: Given, store: Result, raised: Result) -> Decision:
-    """What is done with the service. Only a migration has a ``store``, and the result of a bound that is ``raised``."""
-    direction, lock = given.known.direction, given.lock
+def choose_recovery(inputs: StepInput, store: Result, raised: Result) -> Decision:
+    """Return what to do with the failed service. Only a migration has a ``store``, and a bound that it ``raised``."""
+    direction, lock = inputs.context.direction, inputs.lock
     if direction == MIGRATE:
-        state = decide_by_store(given.plan, lock, store, given.bound.store, given.started)
+        state = decide_by_store(inputs.plan, lock, store, inputs.bound.store, inputs.online)
     elif direction == NEW_LIST:
         # The nodes that an unfinished run of another procedure holds are not this run's to start.
-        state = PUT_BACK if lock and not lock.document.get("unfinished") else UNTOUCHED
+        state = RESTORE if lock.succeeded and not lock.document.get("unfinished") else UNTOUCHED
     else:
-        state = decide_by_step(given.plan, lock, given.failure.step, direction)
-    if state == PUT_BACK and not _allow_the_origin(given, out_of_hand(given)):
+        state = decide_by_step(inputs.plan, lock, inputs.failure.step, direction)
+    if state == RESTORE and not _allow_the_origin(inputs, out_of_hand(inputs)):
         state = MAY_BE_ELSEWHERE
     return Decision(
         way=state,
-        nodes=starts_at_origin(given).now if state == PUT_BACK else [],
-        turns_back=state in (IS_INVALIDATED, MAY_MIGRATE_ITSELF, HALF_RENAMED) and _rolls_back(given),
+        nodes=starts_at_origin(inputs).now if state == RESTORE else [],
+        turns_back=state in (FORWARD_ONLY, MAY_MIGRATE_ITSELF, HALF_RENAMED) and _rolls_back(inputs),
         accepted_unproven=raised.get("accepted_unproven"),
     )
 
 
 def decide_by_store(
-    plan: ServicePlan, lock: Lock | None, store: Result, expected: Result, starts: Sequence[Result]
+    plan: ServicePlan, lock: Lock, store: Result, expected: Result, starts: Sequence[Result]
 ) -> str:
-    """A failed migration is put back only if its ``store`` is active now, whichever step has failed.
+    """A failed migration is restored only if its ``store`` is active now, whichever step has failed.
 
     ``store`` has failed if it could not be read, or its bound not be raised. ``expected`` is an earlier reading of it.
     """
-    if not lock:
+    if not lock.succeeded:
         return UNTOUCHED
     if store.get("failed"):
         return UNKNOWN
@@ -83,9 +93,9 @@ def decide_by_store(
         # A node that was started to migrate itself may do so at any moment.
         if record_in(store).get("own_migration"):
             return MAY_MIGRATE_ITSELF
-        return IS_ACTIVE_AGAIN if _may_be_on_timelock(plan, starts) else PUT_BACK
+        return IS_ACTIVE_AGAIN if _may_be_on_timelock(plan, starts) else RESTORE
     if store["state"] == INVALIDATED and not store["code"]:
-        return IS_INVALIDATED
+        return FORWARD_ONLY
     return NEEDS_REPAIR if store["code"] == MISPLACED else UNKNOWN
 
 
@@ -102,21 +112,21 @@ def _may_be_on_timelock(plan: ServicePlan, starts: Sequence[Result]) -> bool:
     return any(start and not start.get("skipped") for start in starts) or was_on_timelock(plan)
 
 
-def decide_by_step(plan: ServicePlan | None, lock: Lock | None, step: str, direction: str) -> str:
-    """A rollback or a rename that has failed in ``step`` is put back only if no node was configured yet.
+def decide_by_step(plan: ServicePlan | None, lock: Lock, step: str, direction: str) -> str:
+    """A rollback or a rename that has failed in ``step`` is restored only if no node was configured yet.
 
     A node that had its old configuration before any run began does not count as configured.
     """
-    if not lock:
+    if not lock.succeeded:
         return UNTOUCHED
     if plan and step in _BEFORE_ANY_NODE:
         untouched = not (plan.live or (plan.resuming and plan.embedded) or plan.renamed or plan.may_be_renamed)
         # Until every node obeys this run, all that is known of them is what the plan has seen.
         overtaken = step == "prepare" and _may_be_overtaken(plan, lock.document)
-        # A migration that has never had a serving node leaves nothing to put back.
+        # A migration that has never had a serving node leaves nothing to restore.
         stranded = plan.resuming and not plan.has_served
         if untouched and not (overtaken or stranded):
-            return PUT_BACK
+            return RESTORE
     # Another unfinished run may have taken a different direction.
     began = lock.document.get("direction", MIGRATE) if lock.document.get("unfinished") else MIGRATE
     return HALF_RENAMED if (direction if began == MIGRATE else began) == RENAME else HALF_ROLLED_BACK
@@ -135,43 +145,43 @@ def _may_be_overtaken(plan: ServicePlan, document: Document) -> bool:
     return seen != locked or bool(document.get("unfinished") and "held" in plan.modes.values())
 
 
-def starts_at_origin(given: Given) -> Starts:
-    """Which nodes are put back, once the store allows that. The plan has found none that it read on another side."""
-    known, plan, sides = given.known, given.plan, sides_so_far(given)
-    nodes = {node: Standing(known.origin) for node in known.nodes}
-    for node, stop in given.by_node(given.stopped).items():
+def starts_at_origin(inputs: StepInput) -> Starts:
+    """Which nodes are restored, once the store allows that. The plan has found none that it read on another side."""
+    context, plan, sides = inputs.context, inputs.plan, sides_so_far(inputs)
+    nodes = {node: Standing(context.origin) for node in context.nodes}
+    for node, stop in inputs.by_node(inputs.offline).items():
         if node in plan.absent:
             nodes[node] = Standing(sides[node], fault=plan.nodes_left_out[node]["found"])
         # For a service on TimeLock, a node that had its embedded file before the run would start on an invalid store.
-        elif known.direction not in (MIGRATE, NEW_LIST) and node in (plan.embedded or ()):
+        elif context.direction not in (MIGRATE, NEW_LIST) and node in (plan.embedded or ()):
             is_held = plan.modes[node] == HELD or (stop and stop.get("code") != "hook-failed")
             nodes[node] = Standing(fault=f"The file that {node} had is not for TimeLock." if is_held else None)
-    return decide_starts(known.origin, nodes)
+    return decide_starts(context.origin, nodes)
 
 
-def _allow_the_origin(given: Given, lost: Sequence[str]) -> bool:
+def _allow_the_origin(inputs: StepInput, lost: Sequence[str]) -> bool:
     """Whether other nodes may start where the service was, although the ``lost`` ones cannot be proved gone anew."""
-    sides = sides_so_far(given)
-    nodes = {node: Standing(sides[node] if node in lost else HELD) for node in given.known.nodes}
-    nodes.update({node: Standing(sides[node]) for node in given.plan.unlisted})
-    return bool(decide_starts(given.known.origin, nodes).now)
+    sides = sides_so_far(inputs)
+    nodes = {node: Standing(sides[node] if node in lost else HELD) for node in inputs.context.nodes}
+    nodes.update({node: Standing(sides[node]) for node in inputs.plan.unlisted})
+    return bool(decide_starts(inputs.context.origin, nodes).now)
 
 
-def _rolls_back(given: Given) -> bool:
+def _rolls_back(inputs: StepInput) -> bool:
     """Whether the run rolls back by itself: no node has come to serve where it was to go.
 
     Either nodes were tried there until none was left to try, or TimeLock went away before that.
     """
-    known, failure, plan = given.known, given.failure, given.plan
-    if not known.reverse_on_failure or (plan.renames_back if known.direction == RENAME else plan.has_served):
+    context, failure, plan = inputs.context, inputs.failure, inputs.plan
+    if not context.reverse_on_failure or (plan.renames_back if context.direction == RENAME else plan.has_served):
         return False
-    starts = {node: start for node, start in given.by_node(given.started).items() if was_told(start)}
-    if not _allow_the_origin(given, [*plan.absent, *(node for node in starts if starts[node].get("unreachable"))]):
+    starts = {node: start for node, start in inputs.by_node(inputs.online).items() if was_told(start)}
+    if not _allow_the_origin(inputs, [*plan.absent, *(node for node in starts if starts[node].get("unreachable"))]):
         return False
     if failure.step not in FIRST_STARTS:
         return failure.step == "read_back" and failure.code in AWAY
     # Only a rename that has given a node the new namespace can be undone.
-    if known.direction == RENAME and not any("started" in start for start in starts.values()):
+    if context.direction == RENAME and not any("started" in start for start in starts.values()):
         return False
     failed = [start.get("failed") and not start.get("serves_in_part") for start in starts.values()]
     # If no node has failed with it, the code means that the namespace does not move.

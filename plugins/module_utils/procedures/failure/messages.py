@@ -13,11 +13,11 @@ from ...planning.course import WAS_PUT_BACK
 from ...printable import printable
 from ...run.operation import Result, went_wrong
 from ..checks.migration import hook_undone
-from ..results import Left
+from ..results import Recovery
 from . import decision
 
 _WHY_HELD = {
-    decision.IS_INVALIDATED: "the store is invalidated",
+    decision.FORWARD_ONLY: "the store is invalidated",
     decision.MAY_MIGRATE_ITSELF: "one was started to migrate itself, and may still do so",
     decision.NEEDS_REPAIR: "the backup stands where AtlasDB does not look",
     decision.IS_OLDER: "the store is older than it was when this run read it",
@@ -35,12 +35,12 @@ _LOST = {"after_start": "it was lost to the run in atlasdb_before_stop_tasks"}
 """The result for a node that Ansible has dropped. Before the stop, that happens only in atlasdb_before_stop_tasks."""
 
 
-def describe_left(state: str, nodes: Sequence[str], stops: Sequence[Result], results: Sequence[Result]) -> Left:
+def describe_left(state: str, nodes: Sequence[str], stops: Sequence[Result], results: Sequence[Result]) -> Recovery:
     """How a failed service was left. ``results`` are of putting each node back."""
     if state == decision.UNTOUCHED:
-        return Left(way=state, as_it_was=True, words="nothing was touched")
-    if state != decision.PUT_BACK:
-        return Left(way=state, words=f"no node was put back, since {_WHY_HELD[state]}")
+        return Recovery(way=state, as_it_was=True, words="nothing was touched")
+    if state != decision.RESTORE:
+        return Recovery(way=state, words=f"no node was put back, since {_WHY_HELD[state]}")
     returns: Iterable[tuple] = zip_longest(nodes, results, stops, fillvalue={})
     failed = [f"{node}: {why}" for node, result, stop in returns if (why := _not_put_back(result, stop))]
     undone = [one for one in map(hook_undone, nodes, (result or _LOST for result in results)) if one]
@@ -48,7 +48,7 @@ def describe_left(state: str, nodes: Sequence[str], stops: Sequence[Result], res
     if undone:
         message += f"{'. And' if failed else ', but'} atlasdb_after_start_tasks failed on {'; '.join(undone)}"
         message += ": do by hand what they do"
-    return Left(way=state, as_it_was=not failed, words=printable(message))
+    return Recovery(way=state, as_it_was=not failed, words=printable(message))
 
 
 def _not_put_back(result: Result, stop: Result) -> str | None:

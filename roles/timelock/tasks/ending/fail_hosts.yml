@@ -7,11 +7,11 @@
   ansible.builtin.fail:
     msg: Another node of this service says why, below.
   vars:
-    timelock_said_below: true
-    timelock_its_nodes: "{{ timelock_first_plan.services[atlasdb_service_name].nodes }}"
+    timelock_is_explained_below: true
+    timelock_nodes_of_service: "{{ timelock_first_plan.services[atlasdb_service_name].nodes }}"
   when:
     - atlasdb_service_name | default('') in timelock_verdict.not_migrated
-    - inventory_hostname in (timelock_its_nodes | select('in', ansible_play_hosts) | list)[1:]
+    - inventory_hostname in (timelock_nodes_of_service | select('in', ansible_play_hosts) | list)[1:]
 
 - name: Fail the hosts of every service that is not migrated
   ansible.builtin.fail:

@@ -30,14 +30,14 @@
     # The verdict says so if this fails.
     apply: {ignore_errors: true}
   vars:
-    timelock_plan_looks: "{{ [timelock_host_looks] | atlasdb.timelock.host_looks(hostvars) }}"
+    timelock_plan_host_looks: "{{ [timelock_host_looks] | atlasdb.timelock.host_looks(hostvars) }}"
     timelock_plan_known_clients: []
     timelock_plan_hosts: "{{ groups['atlasdb_services'] }}"
     timelock_plan_playing: "{{ timelock_first_plan.services.values() | map(attribute='nodes') | flatten }}"
     timelock_plan_kept:
-    timelock_plan_asks: "{{ timelock_fresh }}"
-    timelock_plan_patience: "{{ 0 if timelock_to_read.is_urgent else timelock_store_timeout }}"
-    timelock_plan_of_run: "{{ timelock_run_id }}"
+    timelock_plan_takes_timestamps: "{{ timelock_fresh }}"
+    timelock_plan_store_timeout: "{{ 0 if timelock_to_read.is_urgent else timelock_store_timeout }}"
+    timelock_plan_own_run: "{{ timelock_run_id }}"
   run_once: true
 
 - name: Keep the reading where the verdict finds it

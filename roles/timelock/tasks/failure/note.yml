@@ -2,7 +2,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# The rescue of every step. It does not fail, so the other services of the wave go on.
+# The rescue of every step. It does not fail, so the other services of the wave go on. The failed service skips its
+# further steps, up to recover.yml.
 - name: Let the later waves know
   ansible.builtin.set_fact:
     "timelock_failed_{{ timelock_planned.number }}": true
@@ -14,10 +15,10 @@
     timelock_failure:
       step: "{{ ansible_failed_result.step | default(timelock_step) }}"
       code: "{{ timelock_code }}"
-      msg: "{{ timelock_said | replace(timelock_code ~ ': ', timelock_code ~ ': ' ~ timelock_where, 1) }}"
-      found: "{{ timelock_where ~ ansible_failed_result.found if timelock_is_refusal else none }}"
+      msg: "{{ timelock_message | replace(timelock_code ~ ': ', timelock_code ~ ': ' ~ timelock_node_prefix, 1) }}"
+      found: "{{ timelock_node_prefix ~ ansible_failed_result.found if timelock_is_refusal else none }}"
       do: "{{ ansible_failed_result.do if timelock_is_refusal else none }}"
-      cause: "{{ timelock_where ~ ansible_failed_result.cause if timelock_is_failed_start else none }}"
+      cause: "{{ timelock_node_prefix ~ ansible_failed_result.cause if timelock_is_failed_start else none }}"
       cause_kind: "{{ ansible_failed_result.cause_kind if timelock_is_failed_start else none }}"
       # A failure without a code is not a refusal, and may have happened at any point.
       fate_unknown: "{{ ansible_failed_result.fate_unknown | default(ansible_failed_result.code is not defined) }}"
@@ -25,7 +26,7 @@
     timelock_code: "{{ ansible_failed_result.code | default('unexpected') }}"
     timelock_is_refusal: "{{ ansible_failed_result.do is defined and not ansible_failed_task.no_log | default(false) }}"
     timelock_is_failed_start: "{{ timelock_is_refusal and ansible_failed_result.cause_kind is defined }}"
-    timelock_said: >-
+    timelock_message: >-
       {{ 'what it says is hidden (no_log)' if ansible_failed_task.no_log | default(false)
          else ansible_failed_result.msg | default('no reason given') }}
     timelock_actions_of_node:
@@ -33,11 +34,11 @@
       - atlasdb.timelock.node_offline
       - atlasdb.timelock.node_online
     # A node's own message does not name the node, and its unit may have the same name everywhere.
-    timelock_where: >-
+    timelock_node_prefix: >-
       {{ inventory_hostname ~ ': '
          if ansible_failed_task.action | default('') in timelock_actions_of_node else '' }}
 
-# Another node's failure counts when the coordinator judges its result, in the next step at the latest.
+# Another node's failure counts when the coordinator checks its result, in the next step at the latest.
 - name: Let the service's nodes know
   ansible.builtin.set_fact:
     timelock_has_failed: true
@@ -46,4 +47,4 @@
   delegate_facts: true
   vars:
     # The condition of an imported step is evaluated for each item, and would be false after the first.
-    timelock_goes_on: true
+    timelock_can_continue: true

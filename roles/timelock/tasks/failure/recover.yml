@@ -2,12 +2,43 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# The end of a procedure that has failed. Only a migration and a rename turn back.
-- name: Put the service back, or leave it held
-  ansible.builtin.include_tasks: failure/decide.yml
+# What follows a failed step: decide; then restore the service, or roll it back, or leave it held. The rules are in
+# module_utils/procedures/failure/decision.py. A failure in here ends the run for the node: nothing is left to try.
+- name: Decide, and restore the service if it has not passed its point of no return
   vars: {timelock_step: put_back}
-  when: timelock_awaits_put_back
+  block:
+    - name: Choose what to do, and raise the bound where an invalidation may still be under way
+      atlasdb.timelock.handover_step:
+        step: decide
+      delegate_to: "{{ timelock_delegate }}"
+      become: false
+      register: timelock_decision
+      when: timelock_is_coordinator
 
-- name: Roll the service back if no node has come to serve
-  ansible.builtin.include_tasks: failure/roll_back.yml
-  when: timelock_of_coordinator.timelock_left.turns_back | default(false)
+    - name: Put the service back
+      ansible.builtin.include_tasks: failure/restore.yml
+      when: timelock_of_coordinator.timelock_decision.way | default('') in ['back', 'untouched']
+
+    # Nodes that were not restored stay held. The run then keeps the lock, for its rollback or for the next run.
+    - name: Say how the service was left, and write it down
+      atlasdb.timelock.handover_step:
+        step: record_recovery
+      delegate_to: "{{ timelock_delegate }}"
+      become: false
+      register: timelock_recovery
+      when: timelock_is_coordinator
+
+# These two are in no block, whose condition and variables the steps of the rollback would inherit.
+- name: Begin a rollback if no node has come to serve
+  ansible.builtin.set_fact:
+    # The verdict needs these two even if the first step of the rollback fails.
+    timelock_first_attempt: >-
+      {{ {'timelock_failure': timelock_failure, 'timelock_bound': timelock_bound}
+         if timelock_is_coordinator else none }}
+    timelock_steps: "{{ ('rename back' if timelock_renaming else 'turn back') | atlasdb.timelock.handover_steps }}"
+    timelock_has_failed: false
+  when: timelock_may_roll_back and timelock_needs_rollback
+
+- name: Roll back, or rename back
+  ansible.builtin.include_tasks: "{{ timelock_steps.files | first }}.yml"
+  when: timelock_may_roll_back and timelock_needs_rollback

@@ -2,22 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# The service has not passed its point of no return. It serves as before, and its lock is released.
+# The service has not passed its point of no return. Its nodes get the files that they had, and serve as before.
 - name: Write down that the nodes may start as before
   atlasdb.timelock.handover_step:
-    step: let_back
+    step: allow_restore
   delegate_to: "{{ timelock_delegate }}"
   become: false
-  register: timelock_chosen
+  register: timelock_decision
   when: timelock_is_coordinator
 
 - name: Let the old login in, and put the nodes back
   ansible.builtin.import_tasks: steps/restore_nodes.yml
-
-- name: Say how the service was left, and write it down
-  atlasdb.timelock.handover_step:
-    step: leave
-  delegate_to: "{{ timelock_delegate }}"
-  become: false
-  register: timelock_left
-  when: timelock_is_coordinator

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # For resume.yml and abort.yml: reads the services as status.yml does, and lets each one's record choose its procedure.
-# The plan follows, since a node is looked at for one procedure. See module_utils/planning/ways_out.py.
+# The plan follows, since a node is probed for one procedure. See module_utils/planning/ways_out.py.
 - name: Look at the node
   ansible.builtin.import_tasks: look.yml
   vars: {timelock_starts_nodes: false}
@@ -14,19 +14,20 @@
     # The plan says why, if this fails.
     apply: {ignore_errors: true}
   vars:
-    timelock_plan_looks: []
+    timelock_plan_host_looks: []
     timelock_plan_known_clients: []
     timelock_plan_hosts: "{{ groups['atlasdb_services'] }}"
     timelock_plan_playing: "{{ ansible_play_hosts_all }}"
     timelock_plan_kept:
-    timelock_plan_asks: false
+    timelock_plan_takes_timestamps: false
   run_once: true
 
 - name: Keep the choices where every play finds them
   ansible.builtin.set_fact:
-    timelock_chosen_ways: "{{ dict(timelock_read | zip(timelock_read.values() | map(attribute='choice'))) }}"
+    timelock_choices_by_service: >-
+      {{ dict(timelock_read_services | zip(timelock_read_services.values() | map(attribute='choice'))) }}
   vars:
-    timelock_read: "{{ timelock_now.services | default({}) }}"
+    timelock_read_services: "{{ timelock_now.services | default({}) }}"
   delegate_to: localhost
   delegate_facts: true
   run_once: true

@@ -5,7 +5,7 @@
 - name: Look at the hosts of every store
   ansible.builtin.import_tasks: plan/probe_store_hosts.yml
   vars:
-    timelock_store_look:
+    timelock_store_probe:
       hosts: "{{ (groups['cassandra_nodes'] | default([]) + groups['postgres_poolers'] | default([])) | unique }}"
       ports: []
       addresses: []

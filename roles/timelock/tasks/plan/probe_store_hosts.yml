@@ -6,13 +6,13 @@
 - name: Look at who is connected, on the hosts of the store
   atlasdb.timelock.kvs_sockets_info:
     ports: >-
-      {{ timelock_store_look.pooler.ports[item] | default([])
-         + timelock_store_look.pooler.spare.ports[item] | default([]) or timelock_store_look.ports }}
+      {{ timelock_store_probe.pooler.ports[item] | default([])
+         + timelock_store_probe.pooler.spare.ports[item] | default([]) or timelock_store_probe.ports }}
     servers: "{{ item in groups['postgres_poolers'] | default([]) }}"
-    addresses: "{{ timelock_store_look.addresses }}"
-    known: "{{ timelock_store_look.known }}"
+    addresses: "{{ timelock_store_probe.addresses }}"
+    known: "{{ timelock_store_probe.known }}"
     wait: "{{ timelock_store_wait }}"
-  loop: "{{ timelock_store_look.hosts }}"
+  loop: "{{ timelock_store_probe.hosts }}"
   delegate_to: "{{ item }}"
   become: false
   register: timelock_host_looks

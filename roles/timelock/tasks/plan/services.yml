@@ -8,26 +8,26 @@
     nodes: "{{ timelock_plan_hosts | atlasdb.timelock.fleet_nodes(hostvars) }}"
     stores: "{{ timelock_plan_hosts | atlasdb.timelock.fleet_stores(hostvars) }}"
     playing: "{{ timelock_plan_playing }}"
-    host_looks: "{{ timelock_plan_looks }}"
+    host_looks: "{{ timelock_plan_host_looks }}"
     known_clients: "{{ timelock_plan_known_clients }}"
     take_over: "{{ timelock_take_over_run or omit }}"
-    own_run: "{{ timelock_plan_of_run | default(omit) }}"
-    store_timeout: "{{ timelock_plan_patience | default(0) }}"
+    own_run: "{{ timelock_plan_own_run | default(omit) }}"
+    store_timeout: "{{ timelock_plan_store_timeout | default(0) }}"
     kept: "{{ omit if timelock_plan_kept is none else timelock_plan_kept }}"
     skip_refused: "{{ timelock_skip_refused }}"
-    way_out: "{{ timelock_way_out if timelock_by_record else omit }}"
+    way_out: "{{ timelock_resume_or_abort if timelock_by_record else omit }}"
     choices: "{{ timelock_choices if timelock_by_record else omit }}"
-    repair: "{{ false if timelock_has_turned | default(false) else timelock_repair }}"
+    repair: "{{ false if timelock_is_rolling_back else timelock_repair }}"
     rehearsal: "{{ timelock_rehearsal or omit }}"
-    fresh_timestamps: "{{ timelock_plan_asks | default(timelock_by_record or not timelock_rehearsal) }}"
+    fresh_timestamps: "{{ timelock_plan_takes_timestamps | default(timelock_by_record or not timelock_rehearsal) }}"
     server_version: "{{ timelock_server_version | string or omit }}"
     direction: >-
       {{ 'migrate' if timelock_by_record else 'reverse' if timelock_reversing else timelock_request.direction }}
     rename_to: "{{ timelock_new_namespace or omit }}"
-    automatic: "{{ timelock_has_turned | default(false) }}"
+    automatic: "{{ timelock_is_rolling_back }}"
     history_hours: "{{ timelock_plan_history | default(0) }}"
     highest_issued: >-
-      {{ timelock_highest_issued | string if timelock_is_lost and not timelock_has_turned | default(false) else omit }}
+      {{ timelock_highest_issued | string if timelock_is_lost and not timelock_is_rolling_back else omit }}
     servers: "{{ timelock_connection.servers }}"
     ca_path: "{{ timelock_connection.ca_path }}"
     client_cert: "{{ timelock_connection.client_cert }}"
@@ -37,5 +37,5 @@
   delegate_to: "{{ timelock_delegate }}"
   become: false
   vars:
-    timelock_by_record: "{{ timelock_way_out is truthy and not timelock_has_turned | default(false) }}"
+    timelock_by_record: "{{ timelock_resume_or_abort is truthy and not timelock_is_rolling_back }}"
   register: timelock_now

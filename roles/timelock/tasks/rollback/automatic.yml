@@ -6,31 +6,27 @@
 - name: (1/8) Give up the start on TimeLock
   ansible.builtin.include_tasks: rollback/end_first_attempt.yml
   vars: {timelock_step: give_up}
-  when: timelock_goes_on
-
-- name: Forget the failed run's results
-  ansible.builtin.include_tasks: rollback/forget_results.yml
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (2/8) Prepare the rollback
   ansible.builtin.include_tasks: steps/prepare.yml
   vars: {timelock_step: prepare_back}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (3/8) Hold, stop, prove offline
   ansible.builtin.include_tasks: steps/stop.yml
   vars: {timelock_step: quiet_stop}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: See that nobody else uses the store or TimeLock
   ansible.builtin.include_tasks: steps/prove_idle.yml
   vars: {timelock_step: quiet_stop}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (4/8) Configure for embedded timestamps
   ansible.builtin.include_tasks: rollback/configure.yml
   vars: {timelock_step: reverse_configure}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (5/8) Make the bound live, above TimeLock
   ansible.builtin.import_tasks: steps/by_coordinator.yml
@@ -39,18 +35,18 @@
 - name: (6/8) Start the nodes
   ansible.builtin.include_tasks: rollback/start.yml
   vars: {timelock_step: reverse_start_first}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (7/8) See that all nodes serve
   ansible.builtin.include_tasks: rollback/all_serve.yml
   vars: {timelock_step: reverse_start_others}
-  when: timelock_goes_on
+  when: timelock_can_continue
 
 - name: (8/8) Report
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: reverse_report, timelock_step_file: rollback/open_and_report.yml}
 
 - name: Leave the service held if that has failed too
-  ansible.builtin.include_tasks: failure/decide.yml
-  vars: {timelock_step: put_back}
-  when: timelock_awaits_put_back
+  ansible.builtin.include_tasks: failure/recover.yml
+  vars: {timelock_may_roll_back: false}
+  when: timelock_needs_recovery

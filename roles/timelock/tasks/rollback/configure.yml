@@ -13,8 +13,8 @@
       vars:
         atlasdb_run: "{{ timelock_part.run }}"
         atlasdb_handover: "{{ timelock_part.run }}"
-        timelock_judges: true
-      when: [timelock_part.stops, inventory_hostname in timelock_of_coordinator.timelock_quiet.nodes]
+        timelock_defers_failure: true
+      when: [timelock_part.stops, inventory_hostname in timelock_of_coordinator.timelock_idle.nodes]
   rescue:
     - name: Note what went wrong
       ansible.builtin.import_tasks: failure/note.yml

@@ -2,23 +2,20 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+# Ends a migration or rename whose first start has failed, so that the rollback begins like a run of its own.
 - name: Give up the start on TimeLock
   block:
-    - name: Forget how the failed step has left the service
-      ansible.builtin.set_fact:
-        timelock_left:
-
     - name: Hold the node that was to migrate itself
       ansible.builtin.include_tasks: steps/stop_again.yml
-      when: timelock_of_coordinator.timelock_chosen.way == 'itself'
+      when: timelock_of_coordinator.timelock_decision.way == 'itself'
 
     - name: Invalidate the store in the place of its client
       atlasdb.timelock.handover_step:
-        step: give_up
+        step: invalidate_instead
       delegate_to: "{{ timelock_delegate }}"
       become: false
       register: timelock_invalidated_instead
-      when: timelock_is_coordinator and timelock_chosen.way == 'itself'
+      when: timelock_is_coordinator and timelock_decision.way == 'itself'
 
     - name: Give back the lock of the failed run
       atlasdb.timelock.handover_step:
@@ -29,3 +26,23 @@
   rescue:
     - name: Note what went wrong
       ansible.builtin.import_tasks: failure/note.yml
+
+# From here on the service goes as in reverse.yml or rename.yml.
+- name: Keep the results of the first attempt for the verdict
+  ansible.builtin.set_fact:
+    timelock_first_attempt: "{{ hostvars[inventory_hostname] | atlasdb.timelock.registered_results }}"
+    timelock_is_rolling_back: true
+    timelock_settings: >-
+      {{ timelock_settings
+         | combine({} if timelock_renaming else {'direction': 'reverse', 'playbook': 'reverse.yml'}) }}
+  # With -v every result would be printed again.
+  no_log: true
+  when: timelock_can_continue
+
+# These are all that module_utils/procedures/results.py names. A result cannot carry its attempt instead: Ansible itself
+# makes that of a node which is unreachable.
+- name: Let no result of the first attempt stand in for one of the rollback
+  ansible.builtin.set_fact:
+    "{{ item }}": {}
+  loop: "{{ timelock_first_attempt | list }}"
+  when: timelock_can_continue

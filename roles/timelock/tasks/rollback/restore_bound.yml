@@ -16,14 +16,14 @@
         step: reverse_raise
       delegate_to: "{{ timelock_delegate }}"
       become: false
-      register: timelock_read_back
+      register: timelock_raised
 
     - name: Let the old login in again, which the embedded configuration carries
       atlasdb.timelock.handover_step:
         step: let_in
       delegate_to: "{{ timelock_delegate }}"
       become: false
-      when: timelock_known.plan.fence is truthy
+      when: timelock_context.plan.fence is truthy
   rescue:
     - name: Note what went wrong
       ansible.builtin.import_tasks: failure/note.yml

@@ -8,14 +8,13 @@
     - name: Start the node
       ansible.builtin.import_tasks: steps/start_node.yml
       vars: {atlasdb_reverse: true}
-      when: timelock_starts_first
+      when: inventory_hostname in timelock_of_coordinator.timelock_raised.nodes
 
     - name: Wait until they take timestamps from the bound that they were given
       atlasdb.timelock.handover_step:
         step: reverse_start_first
       delegate_to: "{{ timelock_delegate }}"
       become: false
-      register: timelock_serving_first
       when: timelock_is_coordinator
   rescue:
     - name: Note what went wrong

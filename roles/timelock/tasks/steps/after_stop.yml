@@ -17,5 +17,5 @@
 # A node that did not stop keeps its connections, so waiting for them to close is pointless.
 - name: Look at the hosts of the store
   ansible.builtin.import_tasks: plan/probe_store_hosts.yml
-  vars: {timelock_store_wait: "{{ timelock_known.session_wait }}"}
+  vars: {timelock_store_wait: "{{ timelock_context.session_wait }}"}
   when: timelock_of_coordinator.timelock_gone is succeeded

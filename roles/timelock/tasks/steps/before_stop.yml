@@ -14,7 +14,7 @@
     - name: Note what went wrong
       ansible.builtin.import_tasks: failure/note.yml
 
-# The others would stop for nothing. And a host that its hook has taken out of the play cannot put them back.
+# The others would stop for nothing. And a host that its hook has taken out of the play cannot restore them.
 - name: Check that every node is ready to be held
   atlasdb.timelock.handover_check:
     that: nodes
@@ -24,6 +24,6 @@
          + timelock_lost_nodes | map('extract', hostvars, 'atlasdb_offline') | map('default', {}) | list }}
   vars:
     timelock_failed_hooks: >-
-      {{ timelock_known.plan.nodes_to_stop | zip(timelock_results.stopped)
+      {{ timelock_context.plan.nodes_to_stop | zip(timelock_node_results.stopped)
          | selectattr('1.code', 'defined') | selectattr('1.code', 'eq', 'hook-failed') | list }}
     timelock_lost_nodes: "{{ timelock_settings.nodes | difference(ansible_play_hosts) }}"

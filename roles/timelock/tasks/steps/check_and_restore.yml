@@ -6,10 +6,10 @@
   block:
     - name: Check that the held nodes are gone, and the service can be put back
       atlasdb.timelock.handover_step:
-        step: go_back
+        step: check_restorable
       delegate_to: "{{ timelock_delegate }}"
       become: false
-      register: timelock_chosen
+      register: timelock_decision
       when: timelock_is_coordinator
 
     - name: Let the old login in, and put the nodes back

@@ -2,7 +2,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# The second wave does not begin before the first has been seen steady. Later waves are seen at the end of the run.
 - name: See that the nodes stay up
   vars: {timelock_step: steady}
   block:

@@ -10,7 +10,7 @@
     rolespec_validate: false
   vars:
     atlasdb_run: "{{ timelock_part.run }}"
-    timelock_judges: "{{ timelock_part.is_accounted_for }}"
+    timelock_defers_failure: "{{ timelock_part.is_accounted_for }}"
     atlasdb_store: "{{ timelock_settings.view if timelock_settings.view.kind == 'nodes' else {} }}"
   when: timelock_part.stops and not timelock_of_coordinator.timelock_gone.young | default(true)
 

@@ -6,18 +6,18 @@
 - name: See whether the service may begin, and keep its settings
   ansible.builtin.set_fact:
     timelock_has_begun: >-
-      {{ timelock_planned_way == timelock_way
+      {{ timelock_planned_procedure == timelock_procedure
          and hostvars['localhost'] | atlasdb.timelock.failed_services(
              timelock_first_plan.services, timelock_dropped, ansible_play_batch) | length
              <= timelock_max_failed_services | int }}
     timelock_has_failed: false
-    timelock_steps: "{{ timelock_way | atlasdb.timelock.handover_steps }}"
+    timelock_steps: "{{ timelock_procedure | atlasdb.timelock.handover_steps }}"
     timelock_settings: "{{ timelock_settings }}"
     timelock_coordinator: "{{ timelock_planned.coordinator }}"
     timelock_is_coordinator: "{{ inventory_hostname == timelock_planned.coordinator }}"
     # In a wave of one service, one node can answer for all that an include is not needed. That saves a process for
     # each other node, while the service is down.
-    timelock_is_alone: >-
+    timelock_is_only_service: >-
       {{ ansible_play_batch | first == timelock_planned.coordinator
          and ansible_play_batch | difference(timelock_planned.nodes) | length == 0 }}
     timelock_run_id: "{{ timelock_run_id }}"

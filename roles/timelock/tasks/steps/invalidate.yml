@@ -5,10 +5,11 @@
 - name: Invalidate
   block:
     - name: Renew old proofs, or look at the hosts of the store
-      ansible.builtin.include_tasks: "{{ 'plan/probe_store_hosts' if timelock_are_young else 'steps/stop_again' }}.yml"
+      ansible.builtin.include_tasks: >-
+        {{ 'plan/probe_store_hosts' if timelock_proofs_are_fresh else 'steps/stop_again' }}.yml
       vars:
-        timelock_store_wait: "{{ timelock_known.session_wait }}"
-      when: timelock_needs_all
+        timelock_store_wait: "{{ timelock_context.session_wait }}"
+      when: timelock_needs_all_nodes
 
     - name: Invalidate the store at TS
       atlasdb.timelock.handover_step:

@@ -7,7 +7,7 @@
     # No log tells of an invalidation that a run has made.
     timelock_reads_log: >-
       {{ timelock_is_coordinator and timelock_starts_first and timelock_client_log | length > 0
-         and (timelock_known.plan.store == 'active' or timelock_known.plan.own_begun) }}
+         and (timelock_context.plan.store == 'active' or timelock_context.plan.own_begun) }}
   block:
     - name: See whether the proofs are still young
       atlasdb.timelock.handover_step:
@@ -18,11 +18,12 @@
       when: timelock_is_coordinator
 
     - name: Renew old proofs, or look at the hosts of the store
-      ansible.builtin.include_tasks: "{{ 'plan/probe_store_hosts' if timelock_is_young else 'steps/stop_again' }}.yml"
+      ansible.builtin.include_tasks: >-
+        {{ 'plan/probe_store_hosts' if timelock_stops_are_fresh else 'steps/stop_again' }}.yml
       vars:
-        timelock_is_young: "{{ timelock_of_coordinator.timelock_gone.young | default(true) }}"
-        timelock_store_wait: "{{ timelock_known.session_wait }}"
-      when: timelock_settings.view.kind == 'hosts' or not timelock_is_young
+        timelock_stops_are_fresh: "{{ timelock_of_coordinator.timelock_gone.young | default(true) }}"
+        timelock_store_wait: "{{ timelock_context.session_wait }}"
+      when: timelock_settings.view.kind == 'hosts' or not timelock_stops_are_fresh
 
     - name: Write down that a client may invalidate the store from now on, where we could
       atlasdb.timelock.handover_step:
@@ -62,7 +63,7 @@
       when:
         - timelock_reads_log
         # If the store is not active, the start that counts happened in an earlier run.
-        - timelock_known.plan.store == 'active'
+        - timelock_context.plan.store == 'active'
 
     - name: Restart one node
       ansible.builtin.import_tasks: steps/start_node.yml
@@ -73,7 +74,7 @@
         step: migrated
       delegate_to: "{{ timelock_delegate }}"
       become: false
-      register: timelock_serving_first
+      register: timelock_first_start
       when: timelock_is_coordinator
 
     - name: Read what it says in its log
@@ -91,18 +92,18 @@
     - name: Check that it has migrated as we would have
       atlasdb.timelock.handover_check:
         that: migrated_itself
-        plan: "{{ timelock_known.plan }}"
-        store: "{{ timelock_serving_first.store }}"
+        plan: "{{ timelock_context.plan }}"
+        store: "{{ timelock_first_start.store }}"
         expected: "{{ timelock_bound.store }}"
-        fresh_timestamp: "{{ timelock_serving_first.fresh_timestamp }}"
+        fresh_timestamp: "{{ timelock_first_start.fresh_timestamp }}"
         log: "{{ timelock_own_log.stdout_lines | default([]) if timelock_reads_log else omit }}"
         log_before: "{{ timelock_log_before.stdout_lines | default([]) }}"
-      register: timelock_handed_over
+      register: timelock_client_migration
       when: timelock_is_coordinator and timelock_next_nodes is falsy
 
     - name: Go on with the next node if that one has failed
       ansible.builtin.include_tasks: "steps/{{ timelock_step }}_failed.yml"
-      run_once: "{{ timelock_is_alone and not timelock_next_nodes }}"
+      run_once: "{{ timelock_is_only_service and not timelock_next_nodes }}"
       when: timelock_next_nodes is truthy
   rescue:
     - name: Note what went wrong

@@ -5,11 +5,11 @@
 # The node that was to migrate itself has failed. The run takes its place, and goes on as in migrate.yml.
 - name: Hold the node again if it has got its new file
   ansible.builtin.include_tasks: steps/stop_again.yml
-  when: timelock_of_coordinator.timelock_serving_first.untried | selectattr('switched', 'defined') is truthy
+  when: timelock_of_coordinator.timelock_first_start.untried | selectattr('switched', 'defined') is truthy
 
 - name: Invalidate the store in the place of its client
   atlasdb.timelock.handover_step:
-    step: give_up
+    step: invalidate_instead
   delegate_to: "{{ timelock_delegate }}"
   become: false
   register: timelock_invalidated_instead
@@ -17,7 +17,7 @@
 
 - name: Look at the hosts of the store
   ansible.builtin.include_tasks: plan/probe_store_hosts.yml
-  vars: {timelock_store_wait: "{{ timelock_known.session_wait }}"}
+  vars: {timelock_store_wait: "{{ timelock_context.session_wait }}"}
   when: timelock_settings.view.kind == 'hosts'
 
 - name: See that the store is invalidated, and TimeLock above TS

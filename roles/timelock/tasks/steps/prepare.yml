@@ -14,17 +14,17 @@
         atlasdb_reverse: "{{ timelock_reversing }}"
         atlasdb_rename_to: "{{ timelock_new_namespace }}"
         atlasdb_new_list: "{{ timelock_request.direction == 'new list' }}"
-        atlasdb_tries_timelock: "{{ timelock_planned_way != 'put back' }}"
+        atlasdb_tries_timelock: "{{ timelock_planned_procedure != 'put back' }}"
 
     - name: Look at the hosts of its store again
       ansible.builtin.include_tasks: plan/probe_store_hosts.yml
       vars: {timelock_store_wait: 0}
-      run_once: "{{ timelock_is_alone and not (timelock_settings.view.kind == 'hosts') }}"
+      run_once: "{{ timelock_is_only_service and not (timelock_settings.view.kind == 'hosts') }}"
       when: timelock_settings.view.kind == 'hosts'
 
     - name: Plan the service again, take its lock, and write down what is about to happen
       ansible.builtin.include_tasks: steps/take_lock.yml
-      run_once: "{{ timelock_is_alone }}"
+      run_once: "{{ timelock_is_only_service }}"
       when: timelock_is_coordinator
 
     # There is none if the coordinator has failed: the other nodes get here before its failure is noted.
@@ -44,7 +44,7 @@
         atlasdb_new_list: "{{ timelock_part.new_list }}"
         atlasdb_anew: "{{ timelock_part.anew }}"
         atlasdb_run: "{{ timelock_part.run }}"
-        timelock_judges: "{{ timelock_part.is_accounted_for | default(false) }}"
+        timelock_defers_failure: "{{ timelock_part.is_accounted_for | default(false) }}"
       when: timelock_part is truthy and timelock_part.stages
 
     - name: Check that every node has the staged configuration
@@ -52,7 +52,7 @@
         step: staged
       delegate_to: "{{ timelock_delegate }}"
       become: false
-      register: timelock_staged
+      register: timelock_all_staged
       when: timelock_is_coordinator
   rescue:
     - name: Note what went wrong

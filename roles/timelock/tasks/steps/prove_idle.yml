@@ -9,13 +9,13 @@
         step: quiet_stop
       delegate_to: "{{ timelock_delegate }}"
       become: false
-      register: timelock_quiet
+      register: timelock_idle
       when: timelock_is_coordinator
 
     # The proofs are renewed while the service can still be put back. A configured node has no hold left to prove.
     - name: Do it again where the first node has stopped long ago
       ansible.builtin.include_tasks: steps/prove_idle_again.yml
-      when: not timelock_of_coordinator.timelock_quiet.young | default(true)
+      when: not timelock_of_coordinator.timelock_idle.young | default(true)
   rescue:
     - name: Note what went wrong
       ansible.builtin.import_tasks: failure/note.yml

@@ -10,5 +10,5 @@
     step: quiet_stop
   delegate_to: "{{ timelock_delegate }}"
   become: false
-  register: timelock_quiet
+  register: timelock_idle
   when: timelock_is_coordinator

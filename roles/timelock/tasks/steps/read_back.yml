@@ -6,8 +6,8 @@
   block:
     - name: Look at the hosts of the store
       ansible.builtin.include_tasks: plan/probe_store_hosts.yml
-      vars: {timelock_store_wait: "{{ timelock_known.session_wait }}"}
-      when: timelock_needs_all
+      vars: {timelock_store_wait: "{{ timelock_context.session_wait }}"}
+      when: timelock_needs_all_nodes
 
     - name: See that the store is invalidated, and TimeLock above TS
       atlasdb.timelock.handover_step:

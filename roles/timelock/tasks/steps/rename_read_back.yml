@@ -6,8 +6,8 @@
   block:
     - name: Look at the hosts of the store
       ansible.builtin.include_tasks: plan/probe_store_hosts.yml
-      vars: {timelock_store_wait: "{{ timelock_known.session_wait }}"}
-      when: timelock_needs_all
+      vars: {timelock_store_wait: "{{ timelock_context.session_wait }}"}
+      when: timelock_needs_all_nodes
 
     - name: Check that the new namespace is above the old one, which nobody uses
       atlasdb.timelock.handover_step:

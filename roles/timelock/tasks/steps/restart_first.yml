@@ -21,12 +21,12 @@
         step: restart_first
       delegate_to: "{{ timelock_delegate }}"
       become: false
-      register: timelock_serving_first
+      register: timelock_first_start
       when: timelock_is_coordinator
 
     - name: Try the next node if that one has failed
       ansible.builtin.include_tasks: steps/restart_next.yml
-      run_once: "{{ timelock_is_alone and not timelock_next_nodes }}"
+      run_once: "{{ timelock_is_only_service and not timelock_next_nodes }}"
       when: timelock_next_nodes is truthy
   rescue:
     - name: Note what went wrong

@@ -13,7 +13,7 @@
     step: restart_first
   delegate_to: "{{ timelock_delegate }}"
   become: false
-  register: timelock_serving_first
+  register: timelock_first_start
   when: timelock_is_coordinator
 
 - name: Try the next node if that one has failed too

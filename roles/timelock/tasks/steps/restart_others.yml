@@ -6,7 +6,7 @@
   block:
     - name: Switch and start the node
       ansible.builtin.import_tasks: steps/start_node.yml
-      when: inventory_hostname in timelock_of_coordinator.timelock_serving_first.nodes
+      when: inventory_hostname in timelock_of_coordinator.timelock_first_start.nodes
   rescue:
     - name: Note what went wrong
       ansible.builtin.import_tasks: failure/note.yml

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Gives the nodes that timelock_chosen names the file that they had, and starts those that ran.
+# Gives the nodes that timelock_decision names the file that they had, and starts those that ran.
 - name: Let the old login in again
   atlasdb.timelock.handover_step:
     step: let_in
@@ -10,7 +10,7 @@
   become: false
   register: timelock_let_in
   ignore_errors: true
-  when: timelock_is_coordinator and timelock_chosen.way == 'back' and timelock_known.fenced
+  when: timelock_is_coordinator and timelock_decision.way == 'back' and timelock_context.fenced
 
 - name: Put the nodes back
   ansible.builtin.import_role:
@@ -18,13 +18,13 @@
     tasks_from: put_back.yml
     rolespec_validate: false
   vars:
-    atlasdb_reverse: "{{ timelock_known.direction != 'migrate' }}"
-    atlasdb_run: "{{ timelock_known.run }}"
+    atlasdb_reverse: "{{ timelock_context.direction != 'migrate' }}"
+    atlasdb_run: "{{ timelock_context.run }}"
     # Whether the run began to stop this node while it was up, successfully or not.
     atlasdb_has_left: >-
-      {{ timelock_is_out | default(false) if timelock_known.plan.turns
-         else timelock_known.down_since is defined and timelock_part.stops
-         and timelock_known.plan.up[inventory_hostname] is true }}
+      {{ timelock_is_drained | default(false) if timelock_context.plan.turns
+         else timelock_context.down_since is defined and timelock_part.stops
+         and timelock_context.plan.up[inventory_hostname] is true }}
   when:
-    - inventory_hostname in timelock_of_coordinator.timelock_chosen.nodes | default([])
+    - inventory_hostname in timelock_of_coordinator.timelock_decision.nodes | default([])
     - timelock_of_coordinator.timelock_let_in is not failed

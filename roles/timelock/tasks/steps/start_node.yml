@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# For a node that the coordinator has named: see module_utils/planning/starts.py. Its next task judges the result.
+# For a node that the coordinator has named: see module_utils/planning/starts.py. Its next task checks the result.
 - name: Switch and start the node
   ansible.builtin.import_role:
     name: atlasdb.timelock.atlasdb
@@ -13,4 +13,4 @@
     atlasdb_is_switched: "{{ not timelock_part.stops }}"
     atlasdb_run: "{{ timelock_part.run }}"
     atlasdb_handover: "{{ timelock_handover }}"
-    timelock_judges: true
+    timelock_defers_failure: true

@@ -6,7 +6,7 @@
   block:
     - name: Do what the service wants done before its nodes stop
       ansible.builtin.include_tasks: steps/before_stop.yml
-      run_once: "{{ timelock_is_alone and not timelock_part.has_stop_hook }}"
+      run_once: "{{ timelock_is_only_service and not timelock_part.has_stop_hook }}"
       when: timelock_part.has_stop_hook
 
     - name: Hold and stop the node
@@ -16,14 +16,14 @@
         rolespec_validate: false
       vars:
         atlasdb_run: "{{ timelock_part.run }}"
-        timelock_judges: "{{ timelock_part.is_accounted_for }}"
+        timelock_defers_failure: "{{ timelock_part.is_accounted_for }}"
         atlasdb_store: "{{ timelock_settings.view if timelock_settings.view.kind == 'nodes' else {} }}"
       when: timelock_stops
 
     # If the store lists its own sessions and there is no fence, connections are checked by the next task instead.
     - name: Put up the fence, and look at the hosts of the store
       ansible.builtin.include_tasks: steps/after_stop.yml
-      run_once: "{{ timelock_is_alone and not timelock_part.watches_store }}"
+      run_once: "{{ timelock_is_only_service and not timelock_part.watches_store }}"
       when: timelock_part.watches_store
   rescue:
     - name: Note what went wrong

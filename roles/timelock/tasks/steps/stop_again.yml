@@ -10,7 +10,7 @@
     rolespec_validate: false
   vars:
     atlasdb_run: "{{ timelock_part.run }}"
-    timelock_judges: true
+    timelock_defers_failure: true
     atlasdb_store: "{{ timelock_settings.view if timelock_settings.view.kind == 'nodes' else {} }}"
   when: timelock_part.stops
 

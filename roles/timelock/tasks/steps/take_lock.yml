@@ -6,17 +6,17 @@
 - name: Plan the service again
   ansible.builtin.import_tasks: plan/services.yml
   vars:
-    timelock_plan_looks: "{{ timelock_results.host_looks }}"
+    timelock_plan_host_looks: "{{ timelock_node_results.host_looks }}"
     timelock_plan_known_clients: "{{ timelock_settings.other_clients }}"
     timelock_plan_hosts: "{{ timelock_settings.nodes }}"
     timelock_plan_playing: "{{ timelock_settings.nodes }}"
-    timelock_plan_patience: "{{ timelock_store_timeout }}"
+    timelock_plan_store_timeout: "{{ timelock_store_timeout }}"
     # TimeLock is asked for a fresh timestamp below, under the lock. If it has just failed, the plan must know whether
     # it still does.
-    timelock_plan_asks: "{{ timelock_given_up.failure.step | default('') == 'read_back' }}"
+    timelock_plan_takes_timestamps: "{{ timelock_first_attempt.timelock_failure.step | default('') == 'read_back' }}"
     # The new plan must match the one that the engineer has read.
     timelock_plan_kept: >-
-      {{ none if timelock_has_turned | default(false)
+      {{ none if timelock_is_rolling_back
          else {'servers': timelock_first_plan.servers, 'services': {atlasdb_service_name: timelock_planned}} }}
 
 - name: Take the service's lock

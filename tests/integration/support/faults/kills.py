@@ -108,16 +108,16 @@ def tasks_of(step: str):
     folder = ROLES / "timelock/tasks"
     entries = (entry for way in PROCEDURES for entry in _read(folder / f"{steps_for_role(way)['files'][0]}.yml"))
     own = (entry for entry in entries if entry.get("vars", {}).get("timelock_step") == step)
-    files = map(_file_of, own)
-    # That file gives a node back what the step prepare and its turn gave it, by the same tasks.
-    for file in dict.fromkeys(file for file in files if file != "steps/rolling/restore_list.yml"):
+    # steps/rolling/restore_list.yml is left out: it has the tasks of the step prepare and of a node's turn.
+    files = ["failure/recover.yml"] if step == PUT_BACK else map(_file_of, own)
+    for file in dict.fromkeys(files):
         yield from tasks_in(folder / file)
 
 
 def _file_of(entry: dict) -> str:
     """The file with the tasks of a procedure's step."""
     file = entry.get("ansible.builtin.import_tasks") or entry["ansible.builtin.include_tasks"]
-    return "failure/decide.yml" if file == "failure/so_far.yml" else entry["vars"].get("timelock_step_file", file)
+    return entry["vars"].get("timelock_step_file", file)
 
 
 def effects_in(file: Path):

@@ -78,7 +78,7 @@ def test_a_failure_is_printed_with_its_reason(printed, told, said):
 
 def test_a_node_that_another_one_speaks_for_fails_without_a_line(printed):
     result = _result({"msg": "Another node of this service says why, below."}, "ansible.builtin.fail")
-    result.task.get_vars = lambda: {"timelock_said_below": True}
+    result.task.get_vars = lambda: {"timelock_is_explained_below": True}
     assert _said(printed, "v2_runner_on_failed", result) == []
 
 

@@ -9,7 +9,7 @@
         step: as_before
       delegate_to: "{{ timelock_delegate }}"
       become: false
-      register: timelock_chosen
+      register: timelock_decision
       when: timelock_is_coordinator
 
     - name: Let the old login in, and put the nodes back

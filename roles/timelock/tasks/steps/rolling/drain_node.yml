@@ -4,7 +4,7 @@
 ---
 - name: Note that the node leaves its service
   ansible.builtin.set_fact:
-    timelock_is_out: "{{ timelock_known.plan.up[inventory_hostname] is true }}"
+    timelock_is_drained: "{{ timelock_context.plan.up[inventory_hostname] is true }}"
     timelock_had_a_hook: "{{ atlasdb_before_stop_tasks | default('') | length > 0 }}"
 
 - name: Do what the service wants done before the node stops

@@ -14,5 +14,5 @@
     turn: "{{ timelock_turn }}"
   delegate_to: "{{ timelock_delegate }}"
   become: false
-  register: timelock_given_turn
+  register: timelock_granted_turn
   when: timelock_is_coordinator

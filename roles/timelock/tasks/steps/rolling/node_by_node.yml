@@ -6,7 +6,7 @@
   block:
     - name: Give one node after the other its turn
       ansible.builtin.include_tasks: steps/rolling/turn.yml
-      loop: "{{ range(timelock_known.plan.turns | length) | list }}"
+      loop: "{{ range(timelock_context.plan.turns | length) | list }}"
       loop_control:
         loop_var: timelock_turn
 

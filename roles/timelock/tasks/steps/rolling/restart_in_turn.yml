@@ -14,7 +14,7 @@
 
 - name: Note that its start decides whether it returns to its service
   ansible.builtin.set_fact:
-    timelock_is_out: false
+    timelock_is_drained: false
 
 - name: Start it with the list
   ansible.builtin.import_role:

@@ -7,7 +7,7 @@
     atlasdb_new_list: true
     atlasdb_has_changed: true
     atlasdb_timelock_block: >-
-      {{ timelock_client_block | combine({'servers': timelock_known.plan.used_servers[inventory_hostname]}) }}
+      {{ timelock_client_block | combine({'servers': timelock_context.plan.used_servers[inventory_hostname]}) }}
     atlasdb_store: {}
     atlasdb_run: "{{ timelock_part.run }}"
     atlasdb_handover: "{{ timelock_part.run }}"

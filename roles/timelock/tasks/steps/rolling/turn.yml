@@ -4,23 +4,23 @@
 ---
 - name: Take the turn
   vars:
-    timelock_nodes_in_turn: "{{ timelock_known.plan.turns[timelock_turn] }}"
+    timelock_nodes_in_turn: "{{ timelock_context.plan.turns[timelock_turn] }}"
     # A coordinator that has failed gives no further turn.
-    timelock_turn_is_given: >-
-      {{ (timelock_of_coordinator.timelock_given_turn | default({})).turn | default(none) == timelock_turn }}
+    timelock_turn_is_granted: >-
+      {{ (timelock_of_coordinator.timelock_granted_turn | default({})).turn | default(none) == timelock_turn }}
   block:
     - name: See that the others serve
       ansible.builtin.import_tasks: steps/rolling/grant_turn.yml
 
     - name: Do what the service wants done before the node stops
       ansible.builtin.include_tasks: steps/rolling/drain_node.yml
-      when: timelock_turn_is_given and inventory_hostname in timelock_nodes_in_turn
+      when: timelock_turn_is_granted and inventory_hostname in timelock_nodes_in_turn
 
     # Draining a node may take minutes.
     - name: See that the others serve still
       ansible.builtin.include_tasks: steps/rolling/grant_turn.yml
-      when: timelock_turn_is_given and hostvars[timelock_nodes_in_turn[0]].timelock_had_a_hook | default(false)
+      when: timelock_turn_is_granted and hostvars[timelock_nodes_in_turn[0]].timelock_had_a_hook | default(false)
 
     - name: Restart the node
       ansible.builtin.include_tasks: steps/rolling/restart_in_turn.yml
-      when: timelock_turn_is_given and inventory_hostname in timelock_nodes_in_turn
+      when: timelock_turn_is_granted and inventory_hostname in timelock_nodes_in_turn

@@ -24,7 +24,7 @@ def prepared(seen=NODES, **plan):
         "timelock_now": {"services": {"orders": {"nodes": NODES, "nodes_to_stop": NODES, **plan}}},
         "timelock_lock": {"epoch": 3, "holder": {"user": "ops", "host": "controller"}},
         "timelock_intent": {"document": {"sessions_seen": seen}},
-        "timelock_staged": {"at": 1.0},
+        "timelock_all_staged": {"at": 1.0},
     }
 
 
@@ -63,7 +63,7 @@ def test_a_run_that_was_refused_the_lock_has_nothing_to_show_a_node():
 
 
 def test_no_outage_begins_unless_every_node_is_staged():
-    refused = prepared() | {"timelock_staged": {"failed": True, "at": 1.0}}
+    refused = prepared() | {"timelock_all_staged": {"failed": True, "at": 1.0}}
     assert "down_since" not in known_so_far(SETTINGS, [refused, {}, {}])
 
 
@@ -95,7 +95,7 @@ def test_a_node_whose_hook_has_failed_before_its_stop_is_not_called_lost():
 def test_all_nodes_start_together_where_that_is_asked_for_unless_a_client_migrates_itself(
     together, direction, way, plan, first
 ):
-    settings = SETTINGS | {"start_together": together, "direction": direction, "way": way}
+    settings = SETTINGS | {"start_together": together, "direction": direction, "procedure": way}
     assert known_so_far(settings, [prepared(**plan), {}, {}])["first_nodes"] == first
 
 
@@ -111,18 +111,18 @@ def test_all_nodes_start_together_where_that_is_asked_for_unless_a_client_migrat
     ],
 )
 def test_they_do_so_too_where_their_configuration_was_tried_before(way, plan, first):
-    settings = SETTINGS | {"direction": plan.get("todo", "migrate"), "way": way}
+    settings = SETTINGS | {"direction": plan.get("todo", "migrate"), "procedure": way}
     assert known_so_far(settings, [prepared(**plan), {}, {}])["first_nodes"] == first
 
 
 def test_the_first_nodes_still_count_as_started_when_they_have_skipped_the_start_of_the_others():
     serving, failed = {"changed": False}, {"failed": True}
     judged = {"starts": dict.fromkeys(NODES[:2], serving)}
-    first = prepared(start_first=NODES[:2]) | {"atlasdb_online": SKIPPED, "timelock_serving_first": judged}
+    first = prepared(start_first=NODES[:2]) | {"atlasdb_online": SKIPPED, "timelock_first_start": judged}
     results = node_results(SETTINGS, [first, {"atlasdb_online": SKIPPED}, {"atlasdb_online": failed}])
     assert (results["all"]["started"], results["started_later"]) == ([serving, serving, failed], [failed])
 
 
 def test_a_host_that_was_lost_at_the_plan_may_answer_between_two_turns():
-    back = {"atlasdb_look": {"unreachable": True}, "atlasdb_seen": fleets.look(3, "timelock", running=False)["probe"]}
+    back = {"atlasdb_look": {"unreachable": True}, "atlasdb_probed": fleets.look(3, "timelock", running=False)["probe"]}
     assert node_results(SETTINGS, [prepared(), {}, back])["all"]["sights"][2]["serves"] is False

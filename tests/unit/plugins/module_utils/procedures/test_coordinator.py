@@ -47,7 +47,7 @@ def step(clock, answers, patience=60.0, takes=0.0, reconnect_seconds=0.0):
         return answers.pop(0) if len(answers) > 1 else answers[0]
 
     caller = Coordinator(Answering(run), "timestamp_invalidate")
-    caller.patience, caller.reconnect_seconds = patience, reconnect_seconds
+    caller.store_timeout, caller.reconnect_seconds = patience, reconnect_seconds
     return lambda function: attempt(function, {}, caller)
 
 

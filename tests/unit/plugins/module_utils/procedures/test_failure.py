@@ -55,7 +55,7 @@ def test_of_a_service_on_timelock_a_node_that_had_its_old_file_is_not_started_wi
     plan = {**PLAN, "record": {"epoch": 1, "holder": None}}
     known, stops = {**KNOWN, "plan": plan}, [{}, {"held": True}]
     given = {"known": known, "failure": {"step": "quiet_stop"}, "lock": lock, "stopped": stops}
-    seen, asked = taken("put_back", given)
+    seen, asked = taken("decide", given)
     assert (seen["way"], seen["nodes"], asked) == ("back", ["a"], [])
 
 
@@ -79,7 +79,7 @@ def test_a_service_goes_back_where_its_store_is_live_and_a_lost_invalidation_can
         "started": [{}, {}],
     }  # fmt: skip
     raised = {"failed": True} if lost else {"bound": 11}
-    seen, asked = taken("put_back", given, timestamp_info=store, timestamp_restore=raised)
+    seen, asked = taken("decide", given, timestamp_info=store, timestamp_restore=raised)
     assert (seen["way"], seen["nodes"]) == (way, ["a", "b"] if way == "back" else [])
     assert ("timestamp_restore" in dict(asked)) == (store.get("state") == "active")
 
@@ -91,7 +91,7 @@ def test_a_service_goes_back_where_its_store_is_live_and_a_lost_invalidation_can
 def test_the_lock_is_given_back_where_a_service_is_as_it_was(way, let_in, state):
     nodes = [{"proof": {}}, {"proof": {}}]
     given = {"known": MIGRATING, "chosen": {"way": way}, "let_in": let_in, "put_back": nodes, "configured": [{}, {}]}
-    _seen, asked = taken("leave", {**given, "stopped": nodes, "started": [{}, {}]}, handover_record={})
+    _seen, asked = taken("record_recovery", {**given, "stopped": nodes, "started": [{}, {}]}, handover_record={})
     assert [arguments["state"] for _module, arguments in asked] == [state] * (state is not None)
 
 
@@ -111,7 +111,7 @@ def test_a_migration_rolls_back_by_itself_only_where_none_of_its_first_nodes_ser
     known = {**MIGRATING, "plan": plan, "first_nodes": first, "reverse_on_failure": True}
     failure = {"step": "restart_first", "code": "node-not-on-timelock" if len(first) > 1 else "node-unhealthy"}
     given = {"known": known, "failure": failure, "lock": {"epoch": 2}, "started": started}
-    seen, _asked = taken("put_back", given, timestamp_info={"state": "invalidated", "code": None})
+    seen, _asked = taken("decide", given, timestamp_info={"state": "invalidated", "code": None})
     assert (seen["way"], seen["turns_back"]) == ("forward", turns_back)
 
 
@@ -120,7 +120,7 @@ def test_a_new_list_that_has_taken_over_a_rollback_which_began_after_its_plan_st
     given = {"known": {**KNOWN, "direction": "new list"}, "lock": lock, "failure": {"step": "prepare"}}
     refused, asked = taken("prepare", given)
     assert (refused["code"], asked) == ("reverse-unfinished", [])
-    seen, asked = taken("put_back", given)
+    seen, asked = taken("decide", given)
     assert (seen["way"], seen["nodes"], asked) == ("untouched", [], [])
 
 
@@ -145,7 +145,7 @@ RENAMING = {
 def test_a_rename_comes_back_once_if_its_first_node_has_the_new_name_and_fails(step, first, renames_back, turns_back):
     known = {**RENAMING, "plan": {**RENAMING["plan"], "has_served": True, "renames_back": renames_back}}
     given = {"known": known, "failure": {"step": step, "code": "node-unhealthy"}, "lock": {"epoch": 2}}
-    seen, _asked = taken("put_back", {**given, "started": [first, SKIPPED]})
+    seen, _asked = taken("decide", {**given, "started": [first, SKIPPED]})
     assert (seen["way"], seen["nodes"], seen["turns_back"]) == ("half_renamed", [], turns_back)
 
 
@@ -167,7 +167,7 @@ def test_a_failed_rename_is_over_only_if_every_node_has_the_new_name(code, start
         "known": RENAMING, "failure": {"code": code}, "chosen": {"way": "half_renamed", "turns_back": turns_back},
         "started": started, "read_back": {"fresh_timestamp": 12, "store": {"identity": {}}},
     }  # fmt: skip
-    _seen, ((_module, written),) = taken("leave", given, handover_record={})
+    _seen, ((_module, written),) = taken("record_recovery", given, handover_record={})
     changes = written["changes"]
     expected = ("released", False, "shop") if is_over else ("noted", True, None)
     assert (written["state"], changes["unfinished"], changes.get("namespace")) == expected

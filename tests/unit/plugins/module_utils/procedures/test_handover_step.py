@@ -6,7 +6,10 @@
 from __future__ import annotations
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_restore import timestamp_restore
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handover_step import handover_step
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handover_step import (
+    FORMER_STEPS,
+    handover_step,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import TASKS, Task
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import EFFECTS
 from ansible_collections.atlasdb.timelock.tests.unit.answering import Answering
@@ -78,6 +81,23 @@ def test_the_store_is_invalidated_right_after_a_look_at_who_else_uses_it():
     assert result["diff"] == [{"before": 1, "after": 2}]
     _result, asked = take("invalidate", given("invalidate", forwarded=forwarded), kvs_sessions_info=SESSIONS_OPEN)
     assert "timestamp_invalidate" not in dict(asked)
+
+
+def test_an_option_of_an_earlier_release_overrides_the_result_that_the_role_has_registered():
+    asked = []
+
+    def run(module, arguments, _step):
+        asked.append(arguments["timestamp"])
+        return ANSWERS[module]
+
+    for options in ({}, {"read": {**READ, "ts": "11"}}):
+        handover_step({"step": "fast_forward", **options}, Answering(run), {"context": KNOWN, "bound": READ})
+    assert asked == ["10", "11"]
+
+
+def test_a_step_is_still_taken_by_its_former_name():
+    assert set(FORMER_STEPS.values()) <= set(TASKS)
+    assert take("put_back", given("put_back"))[0]["way"] == "untouched"
 
 
 def test_the_effect_that_a_step_names_is_one():

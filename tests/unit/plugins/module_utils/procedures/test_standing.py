@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import rollback
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.failure.decision import decide
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.failure.decision import choose_recovery
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.results import Raised
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.standing import (
     dropped,
@@ -16,7 +16,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.standi
     sides_to_record,
     starts_at_goal,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.step_input import Given
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.step_input import StepInput
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import FailedStart, Refusal
 
 NODES = ["a", "b"]
@@ -34,7 +34,7 @@ def given(direction, plan, **results):
         "direction": direction, "window_limit": 0,
     }  # fmt: skip
     lock = {"epoch": 2, "document": {"unfinished": True, "direction": direction}}
-    return Given.of({"known": known, "lock": lock, "stopped": [GONE, GONE], **results})
+    return StepInput.of({"context": known, "lock": lock, "offline": [GONE, GONE], **results})
 
 
 @pytest.mark.parametrize(
@@ -64,15 +64,15 @@ def test_a_node_whose_own_file_is_for_the_goal_stays_there_on_record_though_it_i
 )
 def test_none_is_put_back_beside_a_node_that_may_have_obeyed_the_earlier_run_since_the_plan(side, staged, stopped, way):
     plan = {**RENAMING, "sides": dict.fromkeys(NODES, side), "accounted_for": NODES}
-    run = given("rename", plan, staged=[STAGED, staged], stopped=[GONE, stopped], failure={"step": "quiet_stop"})
-    assert decide(run, {}, {}).way == way
+    run = given("rename", plan, staged=[STAGED, staged], offline=[GONE, stopped], failure={"step": "quiet_stop"})
+    assert choose_recovery(run, {}, {}).way == way
 
 
 @pytest.mark.parametrize(("embedded", "way"), [(NODES, "back"), (["a"], "reactivated")])
 def test_an_abort_takes_no_embedded_node_for_one_on_timelock_because_it_was_never_held(embedded, way):
     plan = {"todo": "put back", "nodes_to_stop": ["a"], "embedded": embedded, "bound": 10}
     store = {"state": "active", "code": None, "bound": 10, "record": {}}
-    assert decide(given("migrate", plan, stopped=[GONE, {}]), store, {}).way == way
+    assert choose_recovery(given("migrate", plan, offline=[GONE, {}]), store, {}).way == way
 
 
 @pytest.mark.parametrize(("stopped", "raise_to"), [(GONE, 1100), (LOST, None)])
@@ -80,7 +80,7 @@ def test_a_live_bound_is_not_raised_under_a_node_that_was_lost_at_its_stop(monke
     store = {"guarded": True, "bound": 1010, "record": {"epoch": 2, "holder": {"run_id": "r2"}}}
     monkeypatch.setattr(rollback, "timestamp_info", lambda *_caller, **_options: store)
     plan = {"live": True, "embedded": NODES, "sides": dict.fromkeys(NODES, OLD), "accounted_for": NODES}
-    run = given("reverse", plan, staged=[STAGED, STAGED], stopped=[GONE, stopped])
+    run = given("reverse", plan, staged=[STAGED, STAGED], offline=[GONE, stopped])
     assert rollback._read_back(None, run, Raised(set_to="1010", given_out="1000"), was_raised=False) == raise_to
 
 
@@ -90,7 +90,7 @@ def failed(code, **more):
 
 @pytest.mark.parametrize(("told", "now"), [({"held": True}, ["b"]), ({"held": False}, []), ({}, [])])
 def test_a_node_whose_files_have_changed_lets_the_others_start_only_while_its_hold_is_in_place(told, now):
-    assert starts_at_goal(given("rename", RENAMING, started=[failed("config-changed", **told), {}])).now == now
+    assert starts_at_goal(given("rename", RENAMING, online=[failed("config-changed", **told), {}])).now == now
 
 
 @pytest.mark.parametrize(
@@ -106,7 +106,7 @@ def test_a_node_whose_files_have_changed_lets_the_others_start_only_while_its_ho
 def test_the_third_node_is_tried_unless_two_have_died_of_one_cause_whatever_the_advice(kinds, second, now):
     causes = zip(kinds, ("No route to 10.0.0.1 of Pool@7be01", second), strict=True)
     starts = [FailedStart("node-unhealthy", "It has no process.", "See its log.", *one).result() for one in causes]
-    run = given("migrate", {"nodes": [*NODES, "c"]}, stopped=[GONE] * 3, started=[*starts, {}])
+    run = given("migrate", {"nodes": [*NODES, "c"]}, offline=[GONE] * 3, online=[*starts, {}])
     assert starts_at_goal(run).now == now
 
 
@@ -122,15 +122,15 @@ def test_the_third_node_is_tried_unless_two_have_died_of_one_cause_whatever_the_
     ],
 )
 def test_a_node_that_cannot_be_stopped_again_is_done_without_if_it_has_its_new_file(code, plan, start, is_dropped):
-    assert ("a" in dropped(given("migrate", plan, stopped=[failed(code), GONE], started=[start, {}]))) == is_dropped
+    assert ("a" in dropped(given("migrate", plan, offline=[failed(code), GONE], online=[start, {}]))) == is_dropped
 
 
 def test_a_process_of_a_node_that_is_held_on_record_is_never_done_without():
     plan = {"accounted_for": NODES, "sides": {"a": HELD}}
-    assert not dropped(given("migrate", plan, stopped=[failed("node-still-running"), GONE]))
+    assert not dropped(given("migrate", plan, offline=[failed("node-still-running"), GONE]))
 
 
 def test_the_next_node_to_try_gets_its_side_on_record_though_it_was_lost_since_it_was_named():
     plan = {"embedded": NODES, "accounted_for": NODES, "sides": dict.fromkeys(NODES, HELD)}
-    run = given("migrate", plan, stopped=[GONE, LOST], serving={"next": ["b"]})
+    run = given("migrate", plan, offline=[GONE, LOST], first_start={"next": ["b"]})
     assert list(dropped(run)) == ["b"] and leave_for_goal(run)["sides"]["nodes"]["b"] == ORDERS

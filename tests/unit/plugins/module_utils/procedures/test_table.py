@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import table as steps
+from ansible_collections.atlasdb.timelock.tests.tools import number_steps
 
 ROOT = Path(__file__).parents[5]
 TASKS = ROOT / "roles/timelock/tasks"
@@ -26,9 +27,8 @@ def test_a_run_is_known_by_its_plan_and_a_clients_own_migration_by_the_step_that
 @pytest.mark.parametrize(
     ("step", "way", "title"),
     [
-        ("read", "migrate", "3/9 Read TS"),
-        ("read_back", "migrate", "6/9 Read back"),
-        ("report", "automated", "7/7 Report"),
+        ("prepare", "migrate", f"1/{len(steps.steps_of('migrate'))} Prepare"),
+        ("report", "automated", "{0}/{0} Report".format(len(steps.steps_of("automated")))),
         (steps.PUT_BACK, "reverse", "Put back"),
         ("of_a_later_version", "rename", "of_a_later_version"),
     ],
@@ -61,9 +61,8 @@ def tasks(name):
 def entries(way):
     """The entries of a way's file that belong to a step."""
     (file,) = steps.steps_for_role(way)["files"]
-    own = tasks(f"{file}.yml")
-    for ending in ("steps/end.yml", "failure/recover.yml"):
-        own = [one for entry in own for one in (tasks(ending) if ending in entry.values() else [entry])]
+    recovery, *_rollback = tasks("failure/recover.yml")
+    own = (recovery if "failure/recover.yml" in entry.values() else entry for entry in tasks(f"{file}.yml"))
     return [entry for entry in own if "timelock_step" in entry.get("vars", {})]
 
 
@@ -105,14 +104,33 @@ def test_the_titles_of_a_procedure_count_its_steps(way):
     assert numbers == [f"({number}/{len(numbers)})" for number in range(1, len(numbers) + 1)]
 
 
+def test_no_number_is_left_for_the_tool_to_write():
+    assert number_steps.find_outdated().keys() == set(), "run python tests/tools/number_steps.py"
+
+
+def test_the_tool_numbers_a_new_step_and_the_titles_that_a_page_quotes():
+    numbered = number_steps.number_titles("- name: (1/2) Stop\n- name: (?) Wait\n- name: See\n- name: (2/2) Start\n")
+    assert numbered == "- name: (1/3) Stop\n- name: (2/3) Wait\n- name: See\n- name: (3/3) Start\n"
+    assert number_steps.number_quotes("2/2 Start, 2/2 nodes", numbered) == "3/3 Start, 2/2 nodes"
+
+
+@pytest.mark.parametrize("way", steps.PROCEDURES)
+def test_a_run_rolls_back_by_itself_only_after_the_last_step_of_a_migration_or_rename(way):
+    """A step that followed would take the results of the rollback for its own."""
+    own = tasks(f"{steps.PROCEDURES[way]}.yml")
+    allowing = [at for at, task in enumerate(own) if task.get("vars", {}).get("timelock_may_roll_back")]
+    last_step = max(at for at, task in enumerate(own) if task["name"].startswith("("))
+    assert allowing == ([last_step + 1] if way in ("migrate", "automated", "rename") else [])
+
+
 @pytest.mark.parametrize("way", steps.PROCEDURES)
 def test_every_step_is_skipped_after_a_failure_and_notes_its_own_by_one_rescue(way):
     for entry in entries(way):
         if entry["vars"]["timelock_step"] != steps.PUT_BACK:
             entry = as_included(entry)
             imported = entry.get("ansible.builtin.import_tasks")
-            (step,) = tasks(imported or entry["ansible.builtin.include_tasks"])
-            assert entry["when"].partition(" and (")[0] == "timelock_goes_on"
+            step, *_after_it = tasks(imported or entry["ansible.builtin.include_tasks"])
+            assert entry["when"].partition(" and (")[0] == "timelock_can_continue"
             assert [task["ansible.builtin.import_tasks"] for task in step["rescue"]] == ["failure/note.yml"]
             # Ansible prints the name of an include, and not that of an import.
             assert ("{{ timelock_title }}" in [task["name"] for task in step["block"]]) == bool(imported)
@@ -124,7 +142,7 @@ def test_only_a_step_that_has_no_task_for_a_node_is_included_for_the_coordinator
     for entry in (as_included(entry) for entry in entries(way) if "timelock_step_file" in entry["vars"]):
         (step,) = tasks(entry["ansible.builtin.include_tasks"])
         of_nodes = [task for task in step["block"] if "atlasdb.timelock.handover_step" not in task]
-        assert {task["when"] for task in of_nodes} <= {"timelock_needs_all"}
+        assert {task["when"] for task in of_nodes} <= {"timelock_needs_all_nodes"}
         assert all(task["when"] == "timelock_is_coordinator" for task in step["block"][1:] if of_nodes)
         assert not any("run_once" in task for task in step["block"])
 
@@ -137,21 +155,22 @@ def test_the_role_calls_every_task_of_the_table_and_no_other():
 def test_the_page_on_safety_calls_the_steps_of_a_migration_as_a_run_does():
     page = (ROOT / "docs/how-it-stays-safe.md").read_text(encoding="utf-8")
     titles = " | ".join(steps.title(step) for step in steps.steps_of("migrate"))
-    headings = re.findall(r"^### (\d/9 (?!and)[\w -]+)", page, re.MULTILINE)
+    section = page.partition("\n## Step by step")[2].partition("\n## ")[0]
+    headings = re.findall(r"^### (?!Plan|Configure and restart:)([\w -]+)", section, re.MULTILINE)
     assert len(headings) > 5
-    assert [heading for heading in headings if heading not in titles] == []
+    assert [heading for heading in headings if f" {heading}" not in titles] == []
 
 
 def test_one_node_answers_for_all_only_that_an_include_is_not_needed():
     """Otherwise a hook, a fence or putting back would be done for the first node alone."""
     outer = [task for path in TASKS.rglob("*.yml") for task in tasks(path)]
     every = [*outer, *(inner for task in outer for inner in task.get("block", []))]
-    asking = [task for task in every if "timelock_is_alone" in str(task.get("run_once"))]
+    asking = [task for task in every if "timelock_is_only_service" in str(task.get("run_once"))]
     asking = [task for task in asking if "timelock_is_coordinator" not in task["when"]]
     assert len(asking) > 4
     for task in asking:
         needed = task["when"] if isinstance(task["when"], str) else task["when"][0]
         needed = needed.removesuffix(" is truthy")
         unless = f"({needed})" if " " in needed else needed
-        assert task["run_once"] == f"{{{{ timelock_is_alone and not {unless} }}}}"
+        assert task["run_once"] == f"{{{{ timelock_is_only_service and not {unless} }}}}"
         assert "ansible.builtin.include_tasks" in task

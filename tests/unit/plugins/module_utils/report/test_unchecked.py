@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import title
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.history import history
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.unchecked import unchecked
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.report import runs
@@ -65,7 +66,7 @@ def test_the_report_of_a_workload_names_no_variable_that_only_hosts_use(lacks, w
 def test_a_run_that_failed_says_which_steps_it_did_not_reach():
     failure = {"step": "stop", "code": "node-still-running", "msg": "It runs."}
     (sentence,) = found(lines=runs.lines()[:9], failure=failure, outcome="failed")
-    assert "3/9 Read TS" in sentence and "9/9 Report" in sentence and "2/9" not in sentence
+    assert title("read") in sentence and title("report") in sentence and title("stop") not in sentence
 
 
 def test_of_a_service_that_was_not_touched_nothing_is_said():

@@ -14,6 +14,7 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import pro
 
 PLAN = {"orders": {"nodes": ["orders-1", "orders-2"]}, "users": {"nodes": ["users-1"]}}
 ROOT = Path(__file__).parents[5]
+WIDTH = len(title("restart_others"))
 
 
 class Run:
@@ -53,8 +54,8 @@ def test_a_step_is_a_line_for_each_service_with_what_it_took():
     run.ends(3.5, "orders-1", "orders-2")
     assert run.task("stop") == [], "the step goes on"
     assert run.task("read") == [
-        "users   2/9 Hold, stop, prove offline                 2.0 s",
-        "orders  2/9 Hold, stop, prove offline                 3.5 s",
+        f"users   {title('stop')}                 2.0 s",
+        f"orders  {title('stop')}                 3.5 s",
     ]
     assert run.task(None) == [], "nothing was done in the other"
 
@@ -73,7 +74,7 @@ def test_a_wait_says_for_what_for_how_long_and_for_how_long_at_most():
     run = Run()
     run.task("stop", "node_offline", ["orders-1", "orders-2"], 120.0)
     run.ends(12.0, "orders-1")
-    assert run.waiting == "2/9 Hold, stop, prove offline waits 12 s, at most 108 s more, for orders-2 to stop"
+    assert run.waiting == f"{title('stop')} waits 12 s, at most 108 s more, for orders-2 to stop"
     assert run.asked == ["atlasdb_stop_timeout"], "once a task"
     run.now = 200.0
     assert "waits 200 s, at most 0 s more, for" in run.waiting
@@ -92,16 +93,17 @@ def test_in_a_narrow_terminal_a_wait_keeps_its_times_whatever_its_nodes_are_call
     run.task("restart_others", "node_online", ["orders-1.example.com", "orders-2.example.com"], 300.0)
     whole, _seconds = run.progress.waiting(130)
     assert whole == run.waiting
-    short, _seconds = run.progress.waiting(90)
-    assert short == "8/9 waits 0 s, at most 300 s more, for orders-1.example.com, orders-2.example.com to serve"
-    cut, _seconds = run.progress.waiting(60)
-    assert cut == "8/9 waits 0 s, at most 300 s more, for orders-1.example.c..."
+    number = title("restart_others").split()[0]
+    short, _seconds = run.progress.waiting(len(number) + 87)
+    assert short == f"{number} waits 0 s, at most 300 s more, for orders-1.example.com, orders-2.example.com to serve"
+    cut, _seconds = run.progress.waiting(len(number) + 57)
+    assert cut == f"{number} waits 0 s, at most 300 s more, for orders-1.example.c..."
 
 
 def test_a_wait_without_a_limit_and_one_outside_of_the_steps_are_said_too():
     run = Run()
     run.task("read", "timestamp_info", ["orders-1"])
-    assert run.waiting == "3/9 Read TS waits 0 s for the store to answer"
+    assert run.waiting == f"{title('read')} waits 0 s for the store to answer"
     run.task(None, "client_config_info", ["orders-1"])
     assert run.waiting == "waits 0 s for a check of orders-1"
     run.task(None, "debug", ["orders-1"])
@@ -114,7 +116,7 @@ def test_a_task_without_words_of_its_own_is_named_once_it_takes_long():
     run.ends(9.9, "orders-1")
     assert run.waiting is None
     run.now = 12.0
-    assert run.waiting == "2/9 Hold, stop, prove offline waits 12 s for the task Drain {it} of orders-2"
+    assert run.waiting == f"{title('stop')} waits 12 s for the task Drain {{it}} of orders-2"
     assert run.asked == []
 
 
@@ -151,13 +153,13 @@ def test_hosts_of_no_service_have_a_line_each_for_a_step():
     run = Run()
     run.progress.task("install", "3/6 Install beside what runs", progress.Task("command"))
     run.ends(2.0, "timelock-1.example.com")
-    assert run.task(None) == ["timelock-1.example.com  3/6 Install beside what runs                  2.0 s"]
+    assert run.task(None) == [f"timelock-1.example.com  {'3/6 Install beside what runs':{WIDTH}}     2.0 s"]
 
 
 def test_a_look_that_waits_for_nothing_has_no_limit():
     run = Run()
     run.task("prepare", "kvs_sockets_info", ["orders-1"], 0.0)
-    assert run.waiting == "1/9 Prepare waits 0 s for the store's hosts to say who is connected"
+    assert run.waiting == f"{title('prepare')} waits 0 s for the store's hosts to say who is connected"
 
 
 @pytest.mark.parametrize("module", sorted({*EFFECTS, *LOOKS}))
@@ -165,17 +167,22 @@ def test_whatever_a_run_may_wait_for_has_words(module):
     assert progress.WAITS[module][0]
 
 
+def waits_of(step):
+    return progress.Task("handover_step", arguments={"step": step}).waits()
+
+
 def test_every_step_that_is_one_task_has_words_too():
-    assert {*progress.OF_A_STEP} == {*TASKS}
-    assert progress.Task("handover_step", arguments={"step": "restart_first"}).waits() == progress.MOVING
+    assert all(waits_of(step)[0] for step in TASKS)
+    assert waits_of("invalidate") == progress.WAITS["timestamp_invalidate"]
+    assert waits_of("decide") == waits_of("put_back") == progress.WAITS["timestamp_info"]
 
 
 def test_the_limits_are_variables_of_the_roles():
     defaults = "".join((ROOT / f"roles/{role}/defaults/main.yml").read_text() for role in ("atlasdb", "timelock"))
     files = [*(ROOT / "roles/timelock/tasks").rglob("*.yml"), ROOT / "roles/timelock/vars/main.yml"]
     given = "".join(file.read_text() for file in files)
-    waits = (*progress.WAITS.values(), progress.QUIET, progress.MOVING)
+    waits = (*progress.WAITS.values(), *map(waits_of, TASKS))
     variables = {limit.split(".")[0] for _words, limits in waits for limit in limits if isinstance(limit, str)}
-    assert "timelock_known" in variables
+    assert "timelock_context" in variables
     for variable in variables:
         assert f"\n{variable}: " in defaults + given or f"\n    {variable}: " in given

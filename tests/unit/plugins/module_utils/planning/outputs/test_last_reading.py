@@ -33,8 +33,8 @@ FAILED = {
     "timelock_intent": {"document": {"unfinished": True}},
     "timelock_failure": {"step": "read", **Refusal("bound-moved", "It moved.").result()},
 }
-PUT_BACK = {**FAILED, "timelock_left": {"way": "back", "as_it_was": True, "words": "put back", **TIMES}}
-LEFT_HELD = {**FAILED, "timelock_left": {"way": "forward", "as_it_was": False, "words": "no node was put back"}}
+PUT_BACK = {**FAILED, "timelock_recovery": {"way": "back", "as_it_was": True, "words": "put back", **TIMES}}
+LEFT_HELD = {**FAILED, "timelock_recovery": {"way": "forward", "as_it_was": False, "words": "no node was put back"}}
 
 MIGRATED = fleets.invalidated(record=fleets.record(unfinished=False, holder=None, outcome="migrated"))
 EMBEDDED = fleets.store(record=fleets.record(unfinished=False, holder=None, outcome="put back"))
@@ -198,7 +198,7 @@ def test_of_forty_failed_services_the_screen_has_those_that_are_down_the_count_a
 WHY = "orders-2: /opt/orders/install.yml cannot be written: No space left on device."
 LEFT_OUT = {
     **FAILED,
-    "timelock_left": {"way": "forward", "as_it_was": False, "words": "left", "nodes_down": {"orders-2": WHY}},
+    "timelock_recovery": {"way": "forward", "as_it_was": False, "words": "left", "nodes_down": {"orders-2": WHY}},
 }
 UNFINISHED = fleets.invalidated(record=fleets.record())
 @pytest.mark.parametrize("todo", ["rehearse", "reverse"])

@@ -76,7 +76,14 @@ def test_that_a_bound_rests_on_an_operators_number_is_told_where_it_was_restored
 
 @pytest.mark.parametrize("task", [f"timelock_{one}" for one in ("invalidated", "restored", "after", "opened")])
 def test_whatever_went_without_a_proof_says_why_and_says_it_once(task):
-    told = end({**MIGRATED, task: {"accepted_unproven": "looked"}, "timelock_chosen": {"accepted_unproven": "looked"}})
+    accepted = {"accepted_unproven": "looked"}
+    told = end({**MIGRATED, task: accepted, "timelock_decision": accepted})
+    assert "orders: accepted unproven: looked" in told["lines"]
+
+
+def test_what_a_migration_went_without_is_still_said_after_its_rollback():
+    first = {**MIGRATED, "timelock_failure": FAILURE, "timelock_invalidated": {"accepted_unproven": "looked"}}
+    told = end({"timelock_first_attempt": first, "timelock_released": {"epoch": 2}})
     assert "orders: accepted unproven: looked" in told["lines"]
 
 
@@ -94,7 +101,7 @@ def test_the_outage_ends_with_the_first_node_and_the_window_with_the_last():
 
 
 def test_the_verdict_says_what_failed_and_how_the_service_was_left():
-    lines = end({**MIGRATED, "timelock_failure": FAILURE, "timelock_left": {"words": "put back"}})["lines"]
+    lines = end({**MIGRATED, "timelock_failure": FAILURE, "timelock_recovery": {"words": "put back"}})["lines"]
     assert lines[1:] == ["orders: in step 'read': bound-moved: it moved.", "orders: put back."]
 
 
