@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from typing import TypedDict
+from typing import TypedDict, cast
 
 from ..look import NodeLook
 from ..planning.checks.client_migration import AUTOMATED
@@ -214,7 +214,8 @@ def _serving_state(probe: Result, variables: Variables) -> Result:
     """Return whether a node ``serves`` by its last ``probe``, and its ``state``; or why that probe has failed."""
     if "process" not in probe:
         return dict(probe)
-    node = Node.of({"name": "", "look": {"probe": probe, "ports": variables["atlasdb_look"].get("ports")}})
+    look = cast(NodeLook, {"probe": probe, "ports": variables["atlasdb_look"].get("ports")})
+    node = Node.of({"name": "", "look": look})
     state = probe["health"]["detail"] if node.running and node.healthy is False else probe["manager_state"]
     return {"serves": node.serves, "state": state, "node": NodeState.of(node)._asdict()}
 

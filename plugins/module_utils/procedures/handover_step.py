@@ -15,7 +15,7 @@ from ..stores.interface import STORE_AWAY
 from .coordinator import Coordinator
 from .results import OF_NODES, StepResult
 from .step_input import StepInput
-from .table import TASKS
+from .table import TASKS, Task
 
 FORMER_STEPS = {
     "put_back": "decide",
@@ -43,9 +43,14 @@ ARGUMENT_SPEC = {
 }
 
 
+def find_task(step: str) -> Task:
+    """Return the task for a choice of the option ``step``."""
+    return TASKS[FORMER_STEPS.get(step, step)]
+
+
 def handover_step(options: Result, task_caller: Caller, registered: Result | None = None) -> Result:
     """Take the step that the ``options`` name, and return its result. They override what the role ``registered``."""
-    task = TASKS[FORMER_STEPS.get(options["step"], options["step"])]
+    task = find_task(options["step"])
     caller = Coordinator(task_caller, task.effect)
     steady_seconds = 0.0
     try:

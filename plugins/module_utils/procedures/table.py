@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from functools import lru_cache
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, cast
 
 from ansible.module_utils.common.yaml import yaml_load
 
@@ -69,7 +69,7 @@ _INVALIDATE, _RESTORE, _OPEN = "timestamp_invalidate", "timestamp_restore", "tim
 _SESSIONS, _TIMELOCK, _STORE = "kvs_sessions_info", "timelock_info", "timestamp_info"
 
 _IDLE = Wait("TimeLock to be asked by nobody else", ("timelock_context.quiet_wait", "timelock_timeout"))
-_MOVED_SECONDS = timelock_info.ARGUMENT_SPEC["moved_seconds"]["default"]
+_MOVED_SECONDS = cast(Result, timelock_info.ARGUMENT_SPEC["moved_seconds"])["default"]
 _ON_TIMELOCK = Wait("a node to take timestamps from TimeLock", (_MOVED_SECONDS, "timelock_timeout"))
 _ON_BOUND = Wait("a node to take timestamps from its bound")
 _OLD_LOGIN = Wait("the store to let the old login in")

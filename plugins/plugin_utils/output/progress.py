@@ -11,8 +11,8 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
 from ...module_utils.planning.service_plan import service_plans
-from ...module_utils.procedures.handover_step import FORMER_STEPS
-from ...module_utils.procedures.table import TASKS, Wait, title
+from ...module_utils.procedures.handover_step import find_task
+from ...module_utils.procedures.table import Wait, title
 
 WAITS = {
     "client_config": ("{nodes} to stage the new configuration", ()),
@@ -58,8 +58,7 @@ class Task:
     def waits(self) -> tuple:
         """The description and time limit of the task's wait, as in WAITS."""
         if self.module == "handover_step":
-            step = self.arguments["step"]
-            task = TASKS[FORMER_STEPS.get(step, step)]
+            task = find_task(self.arguments["step"])
             wait = task.waits_for or task.effect or _FOR_NO_MODULE
             return WAITS[wait] if isinstance(wait, str) else wait
         if self.module not in WAITS:
