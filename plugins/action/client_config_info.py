@@ -13,7 +13,8 @@ from ansible.module_utils.common.validation import check_type_list
 from ..module_utils.client_config.node_facts import NodeConfig, describe
 from ..module_utils.client_config.reading import TIMELOCK
 from ..module_utils.client_config.transform import SSL_OPTIONS
-from ..module_utils.look import NodeInfo, NodeLook, Rendered, fault_of, objection_of
+from ..module_utils.findings import NOTE, UNCHECKED, Finding
+from ..module_utils.look import NodeInfo, NodeLook, Rendered
 from ..module_utils.operations.client_config_info import ARGUMENT_SPEC, CONFIG, TARGET, TIMELOCK_BLOCK
 from ..module_utils.operations.kvs_login_info import try_login_on_node
 from ..module_utils.planning.node_reach import first_reach_request, reach_result
@@ -25,13 +26,12 @@ from ..module_utils.run.operation import went_wrong
 from ..plugin_utils.actions.node_action import NodeAction, call_workload, is_workload
 from ..plugin_utils.actions.preload import preload
 from ..plugin_utils.hooks.rendering import Rendering
-from ..plugin_utils.hooks.task_files import Findings, has_all_variables, runs_hooks, try_task_files
+from ..plugin_utils.hooks.task_files import has_all_variables, runs_hooks, try_task_files
 from ..plugin_utils.inventory.options import refuse_options
 from ..plugin_utils.kubernetes_binding import begin_binding
 
 preload("filter.fleet")
 
-_MEND_HOOK = "Correct that task, or give the node what it needs."
 _AFTER_THE_PLAN = ("timelock_step", "timelock_to_read")
 
 
@@ -69,7 +69,7 @@ def _is_first_look(task_vars: dict) -> bool:
 
 def _find_change(params: dict, look: NodeLook, probe: NodeInfo, rendered: str | None) -> dict | None:
     """Return the files that a run would give a workload that serves; None if it gives none, or is refused anyway."""
-    is_refused = look["problems"] or any(objection["is_grave"] for objection in probe["objections"])
+    is_refused = look["problems"] or any(Finding.of(objection).refuses for objection in probe["objections"])
     if is_refused or not probe["workload"]["ready"]:
         return None
     from_timelock = look["config"]["shared"]["mode"] == TIMELOCK
@@ -96,7 +96,7 @@ class ActionModule(Rendering, NodeAction):
             _require_known_options(self._task.args.get("timelock"))
             _require_login(self._task.args.get("new_login"))
             refuse_options(task_vars, self._templar.template)
-            hooks = Findings([], [], [])
+            hooks = []
             if runs_hooks(task_vars, self._templar):
                 hooks = try_task_files(task_vars, self._templar, self._task, self._loader)
         except Refusal as refusal:
@@ -105,12 +105,16 @@ class ActionModule(Rendering, NodeAction):
             begin_binding(task_vars["hostvars"].raw_get("localhost").get("timelock_plan", {}).get("run_id", ""))
         hooked = bool(self._templar.template(task_vars.get("atlasdb_before_stop_tasks", "")))
         look = cast("NodeLook", {"taken": stamp_now(), **super().run(tmp, task_vars)})
-        warnings = [*hooks.faults, *hooks.doubts]
-        look["hook_faults"] = hooks.faults if hooks.faults and has_all_variables(task_vars, self._task) else []
+        faults = [finding for finding in hooks if finding.refuses]
+        warnings = [finding for finding in hooks if finding.kind is NOTE]
+        are_sure = faults and has_all_variables(task_vars, self._task)
+        look["hook_faults"] = [finding.found for finding in faults] if are_sure else []
         if look["hook_faults"] and self._would_stop(look, task_vars):
-            faults = [{"code": "inventory-vars-invalid", "found": f"{one}.", "do": _MEND_HOOK} for one in hooks.faults]
-            look["problems"], warnings = [*look["problems"], *faults], hooks.doubts
-        return {**look, "unseen_tasks": hooks.unseen, "hook_warnings": warnings, "has_stop_hook": hooked}
+            look["problems"] = [*look["problems"], *(one.copy_with(found=f"{one.found}.").as_data() for one in faults)]
+        else:
+            warnings = faults + warnings
+        look["unseen_tasks"] = [finding.found for finding in hooks if finding.kind is UNCHECKED]
+        return {**look, "hook_warnings": [finding.found for finding in warnings], "has_stop_hook": hooked}
 
     def _would_stop(self, look: NodeLook, task_vars: dict) -> bool:
         """Whether the run would begin an outage of the node. A faulty hook must not keep a service down."""
@@ -124,7 +128,7 @@ class ActionModule(Rendering, NodeAction):
         target = {key: params[key] for key in TARGET if params[key] is not None}
         answer = call_workload("dry_run", {**target, "change": change}, self._task.check_mode)
         if went_wrong(answer):
-            return [objection_of(Refusal(answer["code"], answer["found"], answer["do"]), is_grave=True)]
+            return [Refusal.of(answer).as_objection()]
         return answer["objections"]
 
     def act(self, params: dict, task_vars: dict) -> NodeLook:
@@ -142,7 +146,7 @@ class ActionModule(Rendering, NodeAction):
         try:
             rendering = {} if leaving else self.rendering(params, task_vars)
         except Refusal as refusal:  # The status still says how the node is.
-            unrendered = [fault_of(refusal)]
+            unrendered = [refusal.as_data()]
         rendered = rendering.get("text")
         look = describe(probe, {key: params[key] for key in (*CONFIG, "reverse", "rename_to")}, rendered)
         look["content"]["rendering"], look["problems"] = rendering, [*unrendered, *look["problems"]]

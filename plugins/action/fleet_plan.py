@@ -10,8 +10,8 @@ from collections.abc import Mapping
 
 from ansible.utils.display import Display
 
+from ..module_utils.findings import NODE_REACH
 from ..module_utils.operations.fleet_plan import fleet_plan, viewpoint_of
-from ..module_utils.planning.checks.reach_checks import is_of_reach
 from ..module_utils.planning.checks.workflow_job import JOB, refuse_job
 from ..module_utils.planning.outputs.plan_lines import hook_warnings, shown_table
 from ..module_utils.planning.plan_file import KeptPlan, kept_service, parse_plan
@@ -110,9 +110,9 @@ def _warn_of_trials(first: KeptPlan, services: Mapping[str, PlanResult]) -> None
     """Only the ``first`` plan is printed, and no pod has tried TimeLock for that one."""
     for name, service in service_plans(services).items():
         printed = ServicePlan.of(kept_service(first, name)).notes
-        for note in filter(is_of_reach, service.notes):
-            if note not in printed:
-                Display().warning(printable(f"{name}: {note}"))
+        for note in service.noted:
+            if note.concerns == NODE_REACH and note.found not in printed:
+                Display().warning(printable(f"{name}: {note.found}"))
 
 
 def _refused(result: dict, refusal: Refusal) -> dict:

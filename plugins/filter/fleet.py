@@ -53,9 +53,9 @@ from ..plugin_utils.inventory.task_variables import as_seen_here
 from ..plugin_utils.output.call_secrets import hide_in_prose
 from ..plugin_utils.output.command_line import (
     command_for,
+    lacking_options,
     noting_options_to_add,
     to_type,
-    with_options_to_add,
     with_plan_file,
 )
 from ..plugin_utils.output.maker import made_by, now
@@ -402,9 +402,8 @@ def run_verdict(plan: RunPlan, hostvars, journal_path, check_mode, playbook="mig
     with contextlib.suppress(OSError):
         lines = journal.read(journal_path)
     times = ends_of(journal.by_service(lines), plan["services"], os.path.dirname(journal_path))
-    terminal = verdict.Terminal(with_plan_file(playbook), command_for, to_type)
-    told = verdict.verdict(plan, voices, times, check_mode, _reading(plan, hostvars), terminal)
-    return {**told, "lines": with_options_to_add(told["lines"])}
+    terminal = verdict.Terminal(with_plan_file(playbook), command_for, to_type, lacking_options())
+    return verdict.verdict(plan, voices, times, check_mode, _reading(plan, hostvars), terminal)
 
 
 def last_reading(plan: RunPlan, hostvars: Mapping) -> dict:
@@ -432,8 +431,7 @@ def _voice(service: ServicePlan, hostvars):
 
 def fleet_status(plan: FleetPlan):
     """Where every service is now, and what to type."""
-    told = status.fleet_status(plan, command_for)
-    return {**told, "lines": with_options_to_add(told["lines"])}
+    return status.fleet_status(plan, command_for, lacking_options())
 
 
 def run_document(plan, kind):

@@ -12,39 +12,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, TypedDict
 
-from .refusal import Refusal
+from .findings import FindingData
 
 if TYPE_CHECKING:  # a node compiles what it imports at each call
     from .proofs import Stamp
-
-
-class Remedy(TypedDict):
-    found: str  # What is wrong, with its values.
-    do: str  # What to do about it.
-
-
-class Fault(TypedDict, total=False):
-    """A Refusal as data."""
-
-    code: str  # Its code.
-    found: str  # What is wrong, with its values.
-    do: str  # What to do, if that is not the usual advice of the code.
-
-
-class Objection(Remedy, total=False):
-    """What speaks against a stop and a start. [0.3.0]"""
-
-    code: str  # That of a Refusal.
-    is_grave: bool  # The plan refuses for a grave one, and notes any other.
-    is_of_dry_run: bool  # Whether it is the cluster's answer to a dry run of a stop and a start. [0.6.0]
-
-
-def fault_of(refusal: Refusal) -> Fault:
-    return {"code": refusal.code, "found": refusal.found, "do": refusal.do}
-
-
-def objection_of(refusal: Refusal, is_grave: bool) -> Objection:
-    return {"code": refusal.code, "found": refusal.found, "do": refusal.do, "is_grave": is_grave}
 
 
 class User(TypedDict):
@@ -213,7 +184,7 @@ class File(TypedDict, total=False):
     path: str  # As the inventory names it.
     exists: bool  # Whether anything is there.
     error: str | None  # Why it was not read.
-    refusal: Fault  # The same, if its code is not config-missing. [0.3.0]
+    refusal: FindingData  # The same, if its code is not config-missing. [0.3.0]
     content_b64: str | None  # Its bytes, with their secrets.
     sha256: str | None  # Their hash.
     mode: str | None  # Its permissions, as in 0640.
@@ -258,19 +229,11 @@ class CauseInfo(TypedDict):
     evidence: str  # What is wrong, and the end of each log.
 
 
-class ReachFinding(Remedy):
-    """``Finding`` of node/tls/client_ssl.py. [0.3.0]"""
-
-    code: str  # That of a Refusal.
-    weight: str  # FAILS, MAY_FAIL or UNCHECKED.
-    sure_since: str  # The version of AtlasDB from which what may fail does fail; or empty. [0.5.0]
-
-
 class Reach(TypedDict, total=False):
     """What the service would meet on its route to TimeLock. [0.3.0]"""
 
-    findings: list[ReachFinding]  # What is wrong with its stores, or was not checked.
-    servers: dict[str, ReachFinding | None]  # The same for each URL that was tried.
+    findings: list[FindingData]  # What is wrong with its stores, or was not checked.
+    servers: dict[str, FindingData | None]  # The same for each URL that was tried.
     detours: list[str]  # The settings that may lead it by another route.
     unchecked: str | None  # Only in NodeLook: the operator's reason for not trying the servers.
 
@@ -356,7 +319,7 @@ class Content(TypedDict, total=False):
 class AfterStop(TypedDict, total=False):
     """What a stop would lead to."""
 
-    why_not_startable: Remedy | None  # Why the service could not be started again.
+    why_not_startable: FindingData | None  # Why the service could not be started again.
     stops_along: list[str]  # The services that its manager stops with it, and does not start with it.
     not_carried: list[str]  # What it has now, and a start by a run would not give it. [0.3.0]
 
@@ -386,7 +349,7 @@ class NodeInfo(Content, AfterStop, JarsAndStores, total=False):
     java_options: list[str]  # The names of those that may override the configuration. [0.2.0]
     named_instead: list[NamedInstead]  # What the service's command line names in place of its files. [0.2.0]
     same_runtime_file: str | None  # As ``same_file``, for the runtime configuration. [0.3.0]
-    objections: list[Objection]  # What speaks against a stop and a start. [0.3.0]
+    objections: list[FindingData]  # What speaks against a stop and a start. [0.3.0]
     start_command: str  # What a person types to start it. [0.3.0]
     reach: Reach | None  # None unless TimeLock was to be tried. [0.3.0]
     restarted_while_held: bool  # It is held, and runs with none of the processes that it had. [0.4.0]
@@ -464,7 +427,7 @@ class Change(TypedDict, total=False):
     diff: str  # A unified diff, without secrets.
     changed: bool  # Whether there is a difference.
     files: list[str]  # Only in ``planned``: which of ``install`` and ``runtime`` differ.
-    problems: list[Fault]  # Only in ``anew``: they count if the node has not come to serve. [0.3.0]
+    problems: list[FindingData]  # Only in ``anew``: they count if the node has not come to serve. [0.3.0]
 
 
 class TriedSession(TypedDict):
@@ -482,13 +445,13 @@ class LoginTried(TypedDict):
     untried: list[str]  # Where nothing was learnt, and why.
 
 
-class NodeLook(Fault, total=False):
-    """The result of client_config_info. Where that has failed it has only Ansible's fields, and those of a Fault."""
+class NodeLook(FindingData, total=False):
+    """The result of client_config_info. Where that has failed it has only Ansible's fields, and those of a refusal."""
 
     config: Config | None  # None if the files cannot be read as a configuration.
     digest: str | None  # A hash of the files.
     kvs: dict[str, Any] | None  # The option ``kvs``, with the password; None where ``problems`` say why.
-    problems: list[Fault]  # What keeps the node from being moved.
+    problems: list[FindingData]  # What keeps the node from being moved.
     planned: Change  # What this run would change.
     probe: NodeInfo  # All of it but its Content.
     content: Content  # The rest of it.
@@ -506,4 +469,3 @@ class NodeLook(Fault, total=False):
     changed: bool  # Ansible's: a look changes nothing.
     failed: bool  # Ansible's: the task has failed.
     unreachable: bool  # Ansible's: the host does not answer.
-    msg: str  # Ansible's: why.

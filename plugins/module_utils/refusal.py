@@ -7,7 +7,9 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from typing import Any, Mapping
 
+from .findings import REFUSAL, Finding
 from .printable import printable
 
 
@@ -459,18 +461,25 @@ CODES = {
 }
 
 
-class Refusal(Exception):
-    """Something that the collection will not do.
+class Refusal(Finding, Exception):
+    """Something that the collection will not do: a Finding of the kind REFUSAL, which can be raised.
 
     ``code`` is a key of CODES, ``found`` a sentence that says what was found with its values and without any secret,
     ``do`` a sentence that says what to do next (default: the code's own). Unprintable characters are escaped.
     """
 
-    def __init__(self, code: str, found: str, do: str | None = None):
-        self.code = code
-        self.found = printable(found)
-        self.do = printable(CODES[code].do if do is None else do)
-        super().__init__(f"{code}: {self.found} {self.do}")
+    do: str
+
+    def __init__(self, code: str, found: str, do: str | None = None, concerns: str = ""):
+        advice = CODES[code].do if do is None else do
+        Finding.__init__(self, code, printable(found), printable(advice), REFUSAL, concerns)
+        Exception.__init__(self, f"{code}: {self.found} {self.do}")
+
+    @classmethod
+    def of(cls, data: Mapping[str, Any], before: str = "") -> Refusal:
+        """Read a finding, or the result of a refused module, as a refusal. ``before`` precedes what was found."""
+        finding = Finding.of(data)
+        return Refusal(finding.code, before + finding.found, finding.do, finding.concerns)
 
     @property
     def summary(self) -> str:
@@ -480,22 +489,22 @@ class Refusal(Exception):
     def result(self) -> dict:
         """The refusal as the result of a failed module."""
         said = {"code": self.code, "found": self.found, "do": self.do, "msg": str(self)}
-        return {"failed": True, "changed": False, **said}
+        return {"failed": True, "changed": False, **said, **({"concerns": self.concerns} if self.concerns else {})}
 
 
 class FailedStart(Refusal):
     """A node does not serve after its start. ``cause`` says why in a line, with which ``found`` begins.
 
-    ``kind`` is one of node/failed_start/kinds.py.
+    ``cause_kind`` is one of node/failed_start/kinds.py.
     """
 
-    def __init__(self, code: str, found: str, do: str, kind: str, cause: str):
+    def __init__(self, code: str, found: str, do: str, cause_kind: str, cause: str):
         super().__init__(code, found, do)
-        self.kind, self.cause = kind, printable(cause)
+        self.cause_kind, self.cause = cause_kind, printable(cause)
 
     @property
     def summary(self) -> str:
         return self.cause
 
     def result(self) -> dict:
-        return {**super().result(), "cause": self.cause, "cause_kind": self.kind}
+        return {**super().result(), "cause": self.cause, "cause_kind": self.cause_kind}

@@ -12,6 +12,7 @@ from contextlib import contextmanager
 from typing import NamedTuple
 
 from . import addresses
+from .findings import Finding
 from .refusal import Refusal
 
 INTO_KUBERNETES = "timelock_via_kubernetes"
@@ -39,8 +40,8 @@ class Route:
         """The addresses of ``host`` (a name or an address) on this route; empty if it does not resolve."""
         return addresses.addresses_of(host)
 
-    def hindrance(self, host: str, port: int) -> tuple[str, str] | None:
-        """A known obstacle on the route to ``port`` of ``host``, and advice for it, both as sentences."""
+    def hindrance(self, host: str, port: int) -> Finding | None:
+        """Return a known obstacle on the route to ``port`` of ``host``. Its code is that of the failed connection."""
         return None
 
     def seen_from(self, viewpoint: Viewpoint | None) -> Route:
@@ -81,7 +82,6 @@ def looking_from(viewpoint: Viewpoint | None) -> Iterator[None]:
 def with_route_obstacle(refusal: Refusal, places: list[tuple[str, int]]) -> Refusal:
     """The ``refusal`` of a connection to ``places``, extended by the first known obstacle on the route to them."""
     for host, port in places:
-        found = current_route().hindrance(host, port)
-        if found:
-            return Refusal(refusal.code, f"{refusal.found} {found[0]}", found[1])
+        if obstacle := current_route().hindrance(host, port):
+            return Refusal(refusal.code, f"{refusal.found} {obstacle.found}", obstacle.do, obstacle.concerns)
     return refusal

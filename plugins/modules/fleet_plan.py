@@ -229,6 +229,11 @@ services:
       description: Notes on findings that the plan accepted, in sentences.
       type: list
       elements: str
+    note_kinds:
+      description: For each note, its C(kind), which is V(accepted), V(unchecked) or V(note), and what it C(concerns).
+      type: list
+      elements: dict
+      version_added: 0.6.0
     version:
       description: The version of the service's AtlasDB client.
       type: str

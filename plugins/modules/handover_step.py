@@ -342,6 +342,10 @@ words:
   description: A message that says what the run has done with the failed service.
   returned: for O(step=record_recovery)
   type: str
+words_if_serving:
+  description: The message that replaces RV(words) if the last reading finds the service as it was. Null if none does.
+  returned: for O(step=leave)
+  type: str
 step:
   description: The step that a refusal belongs to, if it is not O(step).
   returned: when refused

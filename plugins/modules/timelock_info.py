@@ -127,6 +127,10 @@ nodes:
       description: The refusal code that says why the server is unreachable. Null if it is reachable.
       type: str
       sample: timelock-unreachable
+    concerns:
+      description: V(closed port) if nothing listens at the server's address. Otherwise the key is missing.
+      type: str
+      version_added: 0.6.0
     error:
       description: Why the server is unreachable, as text. Null if it is reachable.
       type: str

@@ -176,6 +176,7 @@ replication:
   description:
     - What the standbys and publications of a PostgreSQL server mean for a run. Each finding has C(found), C(do), and
       what it C(concerns), which is V(any run), V(way back) or V(the store). With a C(code) it is a reason to refuse.
+    - One that says what could not be checked has the C(kind) V(unchecked).
   returned: success
   type: list
   elements: dict

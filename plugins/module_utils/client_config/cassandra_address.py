@@ -12,12 +12,12 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from ..findings import Finding
 from ..refusal import Refusal
 from .documents import Mapping, Node, Scalar, Sequence, at
 from .known_keys import CASSANDRA_RUNTIME_TYPES, Objection, Refused, objection
 from .store_settings import (
     Options,
-    Problem,
     StoreAddress,
     given_of,
     is_unresolved,
@@ -56,24 +56,24 @@ _SERVER = re.compile(r"(\[[^\]]+\]|[^:]+):\+?([0-9]{1,9})\Z", re.ASCII)
 class _Servers:
     """``hosts`` are the Thrift hosts from which AtlasDB reads timestamps; ``cql_hosts`` is its separate CQL list."""
 
-    hosts: list | Problem | None = None
-    port: str | Problem = CQL_PORT
-    thrift_port: str | Problem = THRIFT_PORT
-    cql_hosts: list | Problem | None = None
+    hosts: list | Finding | None = None
+    port: str | Finding = CQL_PORT
+    thrift_port: str | Finding = THRIFT_PORT
+    cql_hosts: list | Finding | None = None
 
 
 def cassandra_address(
-    block: Mapping, runtime: Mapping | None, namespace: str | Problem, overrides: dict, version: str | None
+    block: Mapping, runtime: Mapping | None, namespace: str | Finding, overrides: dict, version: str | None
 ) -> StoreAddress:
     """The address of the store. ``runtime`` is the runtime configuration's ``keyValueService``.
 
-    The keyspace defaults to the client's ``namespace`` (since 0.55.0), which may be a Problem. ``version`` is the
+    The keyspace defaults to the client's ``namespace`` (since 0.55.0), which may be a Finding. ``version`` is the
     client's, None for the newest.
     """
     with_port = next((host for host in given_of(overrides).get("hosts", ()) if _SERVER.match(host)), None)
     if with_port:
         found = f"{with_port} among hosts in atlasdb_kvs_overrides has a port."
-        return StoreAddress(None, [Problem("config-invalid", found, "Name hosts alone there, and CQL's port as port.")])
+        return StoreAddress(None, [Finding("config-invalid", found, "Name hosts alone there, and CQL's port as port.")])
     servers = _servers(block, runtime, version)
     credentials = mapping_of(block, "credentials", "keyValueService.credentials")
     user = told(credentials, "username", "credentials") if credentials else None
@@ -140,7 +140,7 @@ def _split(block: Mapping, key: str, usual: str) -> tuple:
     if found is not None and not isinstance(found, Sequence):
         raise Refusal("config-invalid", f"{key} is not a list{at(found)}.")
     pairs = [_server(item, key) for item in found.items] if found else []
-    untold = next((host for host, _port in pairs if isinstance(host, Problem)), None)
+    untold = next((host for host, _port in pairs if isinstance(host, Finding)), None)
     if untold:
         return untold, untold
     ports = sorted({port for _host, port in pairs})
@@ -153,14 +153,14 @@ def _split(block: Mapping, key: str, usual: str) -> tuple:
 def _server(item: Node, key: str) -> tuple:
     """Host and port of an entry. AtlasDB wants both (InetSocketAddress, as Jackson reads it)."""
     entry = told_by(item, "an entry", key)
-    if isinstance(entry, Problem):
+    if isinstance(entry, Finding):
         return entry, entry
     if is_unresolved(entry):
         host, _colon, port = entry.rpartition(":")
         return (entry, entry) if "}" in port else (host, port)
     found = _SERVER.match(entry.strip())
     if not found:
-        problem = Problem("config-invalid", f"{entry} among {key} is not a host with its port{at(item)}.")
+        problem = Finding("config-invalid", f"{entry} among {key} is not a host with its port{at(item)}.")
         return problem, problem
     return found[1].strip("[]"), str(int(found[2]))
 
@@ -176,21 +176,21 @@ def _judged(block: Mapping, servers: _Servers, version: str | None) -> Iterator[
         yield objection("keyValueService.addressTranslation", elsewhere)
 
 
-def _flag(block: Mapping, key: str, option: str) -> bool | Problem | None:
+def _flag(block: Mapping, key: str, option: str) -> bool | Finding | None:
     """The boolean under ``key``. ``option`` is the ``kvs`` option that overrides a placeholder there."""
     return _untold(block, key, option) or flag_of(block, key, "keyValueService")
 
 
-def _untold(block: Mapping, key: str, option: str) -> Problem | None:
-    """The Problem if the value of ``key`` is a placeholder."""
+def _untold(block: Mapping, key: str, option: str) -> Finding | None:
+    """The Finding if the value of ``key`` is a placeholder."""
     value = block.get(key)
     if not isinstance(value, Scalar) or not is_unresolved(value.value):
         return None
     said = told(block, key, "keyValueService")
-    return said if isinstance(said, Problem) else unresolved(key, option)
+    return said if isinstance(said, Finding) else unresolved(key, option)
 
 
-def _in_the_open(user: str | Problem | None, password: str | Problem | None) -> dict | None:
+def _in_the_open(user: str | Finding | None, password: str | Finding | None) -> dict | None:
     """The service's own login, even if the collection uses another; None if only the service can resolve it."""
     is_told = all(isinstance(value, str) and value and not is_unresolved(value) for value in (user, password))
     return {"username": user, "password": password} if is_told else None

@@ -13,9 +13,10 @@ import re
 from dataclasses import dataclass, field
 from urllib.parse import unquote_plus
 
+from ..findings import Finding
 from .documents import Mapping, Scalar, at, is_null
 from .known_keys import IN_URL_ALONE, PARAMETERS, Objection, Refused, objection, objections_to
-from .store_settings import Problem, is_unresolved, told, told_number, unresolved, with_placeholders
+from .store_settings import is_unresolved, told, told_number, unresolved, with_placeholders
 from .values import mapping_of, text_read
 from .versions import parse_version
 
@@ -89,19 +90,19 @@ class Setting:
     """A parameter of the driver, with the ``key`` of the configuration that it comes from."""
 
     key: str
-    value: str | Problem | None = field(repr=False)
+    value: str | Finding | None = field(repr=False)
 
 
 @dataclass(frozen=True)
 class DriverSettings:
     """``hosts`` are pairs of a host and its port. ``parameters`` are those that the collection follows, by name."""
 
-    hosts: list[tuple[str | Problem, str | Problem]]
-    database: str | Problem | None
+    hosts: list[tuple[str | Finding, str | Finding]]
+    database: str | Finding | None
     parameters: dict[str, Setting]
     objections: list[Objection]
 
-    def get(self, name: str) -> str | Problem | None:
+    def get(self, name: str) -> str | Finding | None:
         """The value of a parameter, None where there is none."""
         setting = self.parameters.get(name)
         return setting.value if setting else None
@@ -131,7 +132,7 @@ def driver_settings(connection: Mapping, runtime: Mapping | None, version: str |
     )
 
 
-def _server(host: str | Problem, port: str | Problem | None) -> tuple[str | Problem, str | Problem]:
+def _server(host: str | Finding, port: str | Finding | None) -> tuple[str | Finding, str | Finding]:
     """Host and port. Without a port, a placeholder for the host may contain one."""
     return host, port or (unresolved("port", "port") if is_unresolved(host) else DEFAULT_PORT)
 
@@ -152,8 +153,8 @@ def _url(connection: Mapping, hidden: _Hidden) -> JdbcUrl:
     url = parse_jdbc_url(text)
     if url is None:
         unknown = unresolved("url", "hosts, port and database") if is_unresolved(given) else None
-        untold = Problem(given[0], given[1], _GIVE_PLACE) if isinstance(given, Problem) else None
-        place = hidden.take(unknown or untold or Problem("config-store-unsupported", wrong, _GIVE_PLACE))
+        untold = given.copy_with(do=_GIVE_PLACE) if isinstance(given, Finding) else None
+        place = hidden.take(unknown or untold or Finding("config-store-unsupported", wrong, _GIVE_PLACE))
         return JdbcUrl([(place, place)], place, {"currentSchema": UNKNOWN_PATH})
     return url
 
@@ -179,7 +180,7 @@ def _ssl_is_require(version: str | None) -> bool:
     return not version or parse_version(version) >= SSL_IS_REQUIRE_SINCE
 
 
-def _value(block: Mapping, key: str, name: str) -> str | Problem | None:
+def _value(block: Mapping, key: str, name: str) -> str | Finding | None:
     """Like ``told``, but the driver gets ``ssl`` as true or false, however it is spelt."""
     entry = block.entry(key)
     value = entry.value if entry and key == "ssl" else None
@@ -202,17 +203,17 @@ def _login(connection: Mapping, runtime: Mapping | None, properties: dict[str, S
         return own
     if newer is not None and (is_unresolved(newer) or is_unresolved(password)):
         found = "Nobody can tell which login is used: that depends on two passwords, and one of them is encrypted."
-        return {name: Setting(own[name].key, Problem("config-invalid", found, _GIVE_LOGIN)) for name in own}
+        return {name: Setting(own[name].key, Finding("config-invalid", found, _GIVE_LOGIN)) for name in own}
     if newer not in (None, password):
         return own
     found = f"hikariProperties{at(connection.get('hikariProperties'))} replaces dbLogin and dbPassword, and has no"
     missing = [name for name in own if name not in properties]
     return {
-        name: Setting(own[name].key, Problem("config-invalid", f"{found} {name}.", _GIVE_LOGIN)) for name in missing
+        name: Setting(own[name].key, Finding("config-invalid", f"{found} {name}.", _GIVE_LOGIN)) for name in missing
     }
 
 
-def _password(block: Mapping, name: str) -> str | Problem | None:
+def _password(block: Mapping, name: str) -> str | Finding | None:
     """A password is a text, or a block with that as its ``value`` (MaskedValue.java)."""
     value = block.get("dbPassword")
     return told(value, "value", "dbPassword") if isinstance(value, Mapping) else told(block, "dbPassword", name)
@@ -224,20 +225,20 @@ class _Hidden:
     _MARK = re.compile("\ue000([0-9]+)\ue001")
 
     def __init__(self) -> None:
-        self._values: list[str | Problem] = []
+        self._values: list[str | Finding] = []
 
-    def take(self, text: str | Problem | None) -> str:
+    def take(self, text: str | Finding | None) -> str:
         """``text`` with marks in it. An empty value becomes a mark too, since the driver would use a default for it."""
-        if not text or isinstance(text, Problem):
+        if not text or isinstance(text, Finding):
             return self._mark(text or "")
         return with_placeholders(text, self._mark)
 
-    def back(self, text: str) -> str | Problem:
+    def back(self, text: str) -> str | Finding:
         """``text`` with what its marks stand for."""
         values = [self._values[int(number)] for number in self._MARK.findall(text)]
-        problem = next((value for value in values if isinstance(value, Problem)), None)
+        problem = next((value for value in values if isinstance(value, Finding)), None)
         return problem or self._MARK.sub(lambda found: str(self._values[int(found[1])]), text)
 
-    def _mark(self, value: str | Problem) -> str:
+    def _mark(self, value: str | Finding) -> str:
         self._values.append(value)
         return f"\ue000{len(self._values) - 1}\ue001"

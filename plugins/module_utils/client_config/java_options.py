@@ -14,12 +14,13 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
+from ..findings import Finding
 from ..node.processes.java import ELSEWHERE
 from .blocks import parse_pointer
 from .documents import Entry, Mapping, Scalar, resolved
 from .known_keys import INSTALL, VARIABLE, Objection
 from .namespaces import OVERRIDE
-from .store_settings import Problem, Replaced
+from .store_settings import Replaced
 
 _DOT = re.compile(r"(?<!\\)\.")
 _INDEX = re.compile(r"\[[0-9]+\]\Z")
@@ -63,7 +64,7 @@ def _objection(name: str, why: str, decides: tuple[str, ...]) -> Objection:
     do = f"Start the nodes without it, or, if that changes neither store nor namespace, put {name} into {VARIABLE}."
     if decides:
         do = f"Give {decides[0]} with atlasdb_kvs_overrides, as it is for the service. {do}"
-    return Objection(name, Problem("config-invalid", f"The Java option {name} {why}.", do), decides)
+    return Objection(name, Finding("config-invalid", f"The Java option {name} {why}.", do), decides)
 
 
 def _keys(name: str) -> list[str]:

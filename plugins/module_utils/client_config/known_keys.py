@@ -15,9 +15,10 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..findings import NOTE, REFUSAL, Finding
 from ..printable import key_name
 from .documents import Mapping, Scalar, at, is_null, resolved
-from .store_settings import Problem, given_of, is_unresolved
+from .store_settings import given_of, is_unresolved
 from .versions import parse_version
 
 VARIABLE = "atlasdb_config_harmless_keys"
@@ -69,14 +70,12 @@ class Keys:
 class Objection:
     """A ``problem`` with one ``key``, which is a full dotted path.
 
-    It holds until the operator declares the key harmless or gives all options that the key ``decides``. One that
-    ``is_remark`` is shown in the plan, and refuses nothing.
+    It holds until the operator declares the key harmless or gives all options that the key ``decides``.
     """
 
     key: str
-    problem: Problem
+    problem: Finding
     decides: tuple[str, ...] = ()
-    is_remark: bool = False
 
     def is_settled(self, overrides: dict[str, Any]) -> bool:
         """Whether the operator's ``overrides`` of kvs say all that the key decides."""
@@ -94,7 +93,7 @@ def objections(block: Mapping, keys: Keys, version: str | None, path: str = "") 
         value = resolved(entry.value) if entry else None
         if name in keys.followed and isinstance(value, Scalar) and is_null(value) and _is_text(value, version):
             found = f"{path}{name} is {value.value}, which AtlasDB takes for a text before 0.107.0{at(value)}."
-            yield Objection(f"{path}{name}", Problem("config-invalid", found, _LEAVE_IT_OUT))
+            yield Objection(f"{path}{name}", Finding("config-invalid", found, _LEAVE_IT_OUT))
         inner = keys.inner(name, value) if isinstance(value, Mapping) else None
         if isinstance(value, Mapping) and inner is not None:
             yield from objections(value, inner, version, f"{path}{name}.")
@@ -115,7 +114,7 @@ def objections_to(
         place = at(entry.key) if entry else ""
         if name == "<<":
             found = f"The configuration has {key}, and AtlasDB does not merge what it stands for{place}."
-            yield Objection(key, Problem("config-invalid", found, _WRITE_THEM_DOWN))
+            yield Objection(key, Finding("config-invalid", found, _WRITE_THEM_DOWN))
         elif name in keys.refused:
             yield objection(key, keys.refused[name])
         elif keys.is_closed and name not in keys.followed and name not in keys.ignored:
@@ -124,7 +123,7 @@ def objections_to(
             who = "PostgreSQL's driver 42.7 ignores" if is_remark else "the collection does not know"
             found = f"The configuration has {shown}, a key that {who}{place}."
             do = f"Correct its name. If the key decides neither store nor namespace, put {shown} into {VARIABLE}."
-            yield Objection(key, Problem("config-invalid", found, do), is_remark=is_remark)
+            yield Objection(key, Finding("config-invalid", found, do, NOTE if is_remark else REFUSAL))
 
 
 def objection(key: str, refused: Refused) -> Objection:
@@ -132,8 +131,8 @@ def objection(key: str, refused: Refused) -> Objection:
     do = f"If that changes neither store nor namespace, put {key} into {VARIABLE}."
     if refused.decides:
         do = f"Give {' and '.join(refused.decides)} with atlasdb_kvs_overrides, as it is for the service."
-    problem = Problem("config-store-unsupported", f"{key} {refused.why}.", do)
-    return Objection(key, problem, refused.decides, refused.is_remark)
+    problem = Finding("config-store-unsupported", f"{key} {refused.why}.", do, NOTE if refused.is_remark else REFUSAL)
+    return Objection(key, problem, refused.decides)
 
 
 # PostgreSQL

@@ -8,12 +8,13 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
+from ..findings import Finding
 from ..refusal import Refusal
 from .blocks import Block
 from .documents import Mapping, Scalar, at
 from .driver_settings import PATH, DriverSettings, driver_settings
 from .plans import Plan
-from .store_settings import Problem, is_unresolved, told
+from .store_settings import is_unresolved, told
 from .values import mapping_of, text_of
 
 _PLACES = {"relational": ("connection", "dbLogin", "dbPassword"), "cassandra": ("credentials", "username", "password")}
@@ -44,7 +45,7 @@ def login_of(key_value_service: Mapping, runtime: Mapping | None = None) -> str 
     if inner is None:
         return None
     login = driver_settings(inner, runtime, None).get("user") if kind == "relational" else told(inner, name, block)
-    return None if isinstance(login, Problem) or is_unresolved(login) else login
+    return None if isinstance(login, Finding) or is_unresolved(login) else login
 
 
 def put_login(install: Plan, block: Block, runtime: Plan | None, runtime_block: Block | None, new: NewLogin) -> list:

@@ -8,9 +8,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from ..findings import Finding
 from ..timelock.namespace import why_illegal
 from .documents import Mapping, at
-from .store_settings import NAMESPACE, Problem, is_unresolved, told, unresolved
+from .store_settings import NAMESPACE, is_unresolved, told, unresolved
 from .values import flag_of, mapping_of, text_of
 
 OVERRIDE = "enableNonstandardAndPossiblyErrorProneTopologyAllowDifferentKvsAndTimelockNamespaces"
@@ -25,10 +26,10 @@ class Namespace:
 
     name: str | None
     explicit: bool
-    problems: list[Problem]
+    problems: list[Finding]
 
 
-def store_namespace(kvs: Mapping, overrides: dict) -> str | Problem | None:
+def store_namespace(kvs: Mapping, overrides: dict) -> str | Finding | None:
     """The name in the key-value service's own block: namespace, else keyspace, dbName or sid
     (DbKeyValueServiceConfig.java).
     """
@@ -60,41 +61,41 @@ def namespace_of(install: Mapping, overrides: dict | None = None) -> Namespace:
     client = _resolved(timelock, "client", "timelock", given) if timelock else None
     name = _first(written, client, of_store)
     if name is None:
-        name = Problem("config-invalid", f"Neither namespace nor keyspace, dbName or sid is set{at(install)}.")
-    if isinstance(name, Problem):
+        name = Finding("config-invalid", f"Neither namespace nor keyspace, dbName or sid is set{at(install)}.")
+    if isinstance(name, Finding):
         return Namespace(None, False, [name])
-    problems: list[Problem] = []
+    problems: list[Finding] = []
     of_cassandra = kvs is not None and text_of(kvs, "type", "keyValueService") == "cassandra"
     may_differ = flag_of(install, OVERRIDE, "the AtlasDB block") and not of_cassandra
-    if of_store not in (None, name) and not isinstance(of_store, Problem) and not may_differ:
+    if of_store not in (None, name) and not isinstance(of_store, Finding) and not may_differ:
         said = "namespace" if written is not None else "timelock.client"
         found = f"{said} is {name!r}, but the store's own name is {of_store!r}."
-        problems.append(Problem("config-namespace-mismatch", found))
-    if client not in (None, name) and not isinstance(client, Problem):
+        problems.append(Finding("config-namespace-mismatch", found))
+    if client not in (None, name) and not isinstance(client, Finding):
         found = f"namespace is {name!r}, but timelock.client is {client!r}."
-        problems.append(Problem("config-namespace-mismatch", found))
+        problems.append(Finding("config-namespace-mismatch", found))
     illegal = why_illegal(name)
     if illegal is None and "-" in name and of_cassandra:
         illegal = f"The namespace {name} holds a -, which a keyspace of Cassandra cannot."
     if illegal:
-        problems.append(Problem("config-namespace-illegal", illegal))
+        problems.append(Finding("config-namespace-illegal", illegal))
     return Namespace(name, written is not None and told(install, "namespace", "the AtlasDB block") == name, problems)
 
 
-def _resolved(block: Mapping, key: str, name: str, overrides: dict, option: str = NAMESPACE) -> str | Problem | None:
+def _resolved(block: Mapping, key: str, name: str, overrides: dict, option: str = NAMESPACE) -> str | Finding | None:
     """The text under ``key``, or what ``overrides`` give in its place where the file does not tell it."""
     value = told(block, key, name)
-    if not (isinstance(value, Problem) or is_unresolved(value)):
+    if not (isinstance(value, Finding) or is_unresolved(value)):
         return value
     given = next((one for one in (option, NAMESPACE) if overrides.get(one) not in (None, "")), None)
     if given is None:
-        return value if isinstance(value, Problem) else unresolved(key, option)
+        return value if isinstance(value, Finding) else unresolved(key, option)
     text = overrides[given]
     if isinstance(text, str):
         return text
     found = f"{given} in atlasdb_kvs_overrides is {text}, which is no text: Ansible has read a number or a truth value."
-    return Problem("config-invalid", found, f"Write {given} in quotes there.")
+    return Finding("config-invalid", found, f"Write {given} in quotes there.")
 
 
-def _first(*candidates: str | Problem | None) -> str | Problem | None:
+def _first(*candidates: str | Finding | None) -> str | Finding | None:
     return next((candidate for candidate in candidates if candidate is not None), None)

@@ -12,7 +12,8 @@ import shlex
 from dataclasses import asdict
 from typing import cast
 
-from ..look import Change, ConfigFiles, Content, Fault, NodeInfo, NodeLook, TimelockInConfig, fault_of
+from ..findings import Finding, FindingData
+from ..look import Change, ConfigFiles, Content, NodeInfo, NodeLook, TimelockInConfig
 from ..node.files.switching import SWITCHED
 from ..refusal import CODES, Refusal
 from .blocks import runtime_block_text
@@ -21,7 +22,7 @@ from .reading import EMBEDDED, LEADER, TIMELOCK, ClientConfig, read_config
 from .renaming import to_namespace
 from .reversal import Former, to_embedded
 from .server_list import replace_servers
-from .store_settings import NAMESPACE, Problem, given_of, with_placeholders
+from .store_settings import NAMESPACE, given_of, with_placeholders
 from .templated import templated, without_comments
 from .transform import SSL_OPTIONS, TimelockBlock, Transformed, tls_problems, to_timelock
 
@@ -58,10 +59,10 @@ class NodeConfig:
         self._rendered = rendered
         self._refuse_unreadable(files)
         self.why_unwritable = self._why_unwritable(files)
-        self._names = files["install"]["path"], (files["runtime"] or {}).get("path", "")
+        self.names = files["install"]["path"], (files["runtime"] or {}).get("path", "")
         content = probe["kept_content_b64"] if self.held else files["install"]["content_b64"]
-        self.install = text_of(content, self._names[0])
-        self.runtime = text_of((files["runtime"] or {}).get("content_b64"), self._names[1])
+        self.install = text_of(content, self.names[0])
+        self.runtime = text_of((files["runtime"] or {}).get("content_b64"), self.names[1])
         former = probe.get("embedded")
         install = text_of(former["install_b64"]) if former else None
         self.former = Former(install, text_of(former["runtime_b64"])) if install is not None else None
@@ -95,7 +96,7 @@ class NodeConfig:
             if found is None:
                 continue
             if found.get("refusal"):
-                raise Refusal(**found["refusal"])
+                raise Refusal.of(found["refusal"])
             if not found["exists"] or found["content_b64"] is None:
                 why = found.get("error") or f"{found['path']} does not exist, or cannot be read."
                 do = f"Correct {variable}. If it is right, let Ansible read the file: set ansible_become."
@@ -118,7 +119,7 @@ class NodeConfig:
             planned.runtime_text if planned else self.runtime,
             version=self.version or None,
             java_options=self._java_options,
-            names=self._names,
+            names=self.names,
             **self._where(),
             **self._word_of_operator(),
         )
@@ -164,7 +165,7 @@ class NodeConfig:
 
         With ``new_list`` only the list of servers changes.
         """
-        said = {**self._word_of_operator(), "names": self._names}
+        said = {**self._word_of_operator(), "names": self.names}
         if new_list:
             servers = self._options["timelock"]["servers"]
             about = {"version": self.version, "java_options": self._java_options, **self._where(), **said}
@@ -172,7 +173,7 @@ class NodeConfig:
         if namespace:
             return to_namespace(self.install, self.runtime, namespace, version=self.version, **self._where(), **said)
         if embedded:
-            return to_embedded(self.install, self.runtime, self.former, names=self._names, **self._about())
+            return to_embedded(self.install, self.runtime, self.former, names=self.names, **self._about())
         return self._for_timelock(self.install, self.runtime)
 
     @property
@@ -186,7 +187,7 @@ class NodeConfig:
         The runtime file is not taken from before, since others may have written into it.
         """
         about = {**self._about(), "login": None}
-        runtime = to_embedded(self.install, self.runtime, self.former, names=self._names, **about).runtime_text
+        runtime = to_embedded(self.install, self.runtime, self.former, names=self.names, **about).runtime_text
         new = self._for_timelock(self.former.install, runtime)
         return Transformed.between((self.install, self.runtime), (new.install_text, new.runtime_text), new.summary)
 
@@ -203,18 +204,10 @@ class NodeConfig:
 
     def _for_timelock(self, install: str, runtime: str | None) -> Transformed:
         if self._rendered is None:
-            return to_timelock(install, runtime, names=self._names, **self._about())
+            return to_timelock(install, runtime, names=self.names, **self._about())
         before = self.read(Transformed(install, runtime, [], "", []))
         harmless = self._word_of_operator()["harmless_keys"]
         return templated(before, install, self._rendered, runtime, harmless_keys=harmless, **self._about())
-
-
-def _unreadable(paths: list, uid: int) -> Fault:
-    return {
-        "code": "config-tls-missing",
-        "found": f"{', '.join(paths)} cannot be read by the service, which runs as the user {uid}.",
-        "do": f"Let that user read it, and enter each folder above it: namei -l {shlex.quote(paths[0])} shows them.",
-    }
 
 
 _CONTENT = ("files", "kept_content_b64", "embedded", "environment", "in_pod")
@@ -235,7 +228,7 @@ def describe(probe: NodeInfo, options: dict, rendered: str | None = None) -> Nod
     }
     try:
         node = NodeConfig(probe, options, rendered)
-        look["problems"] += [fault_of(node.why_unwritable)] if node.why_unwritable else []
+        look["problems"] += [node.why_unwritable.as_data()] if node.why_unwritable else []
         look["digest"] = node.digest()
         config = node.read()
         look["kvs"] = config.kvs
@@ -259,7 +252,7 @@ def describe(probe: NodeInfo, options: dict, rendered: str | None = None) -> Nod
             "remarks": config.remarks,
             "differs_in_pod": _compare_with_pod(config, probe, options),
         }
-        look["problems"] += [_problem(problem, probe["files"]["install"]["path"]) for problem in config.problems]
+        look["problems"] += [_name_file(problem, node.names) for problem in config.problems]
         if config.mode != TIMELOCK:
             look["problems"] += _of_tls_files(probe)
         reverse, namespace = bool(options.get("reverse")), options.get("rename_to")
@@ -268,8 +261,7 @@ def describe(probe: NodeInfo, options: dict, rendered: str | None = None) -> Nod
         if probe["why_not_startable"] and to_move:
             look["problems"].append({"code": "probe-blind", **probe["why_not_startable"]})
         if options["timelock"] and to_move and not leaving:
-            path = probe["files"]["install"]["path"]
-            look["problems"] += [_problem(problem, path) for problem in tls_problems(options["timelock"]["ssl"])]
+            look["problems"] += [problem.as_data() for problem in tls_problems(options["timelock"]["ssl"])]
         planned = None
         if options["timelock"] and not config.problems and to_move:
             planned = node.transformed(embedded=reverse, namespace=namespace)
@@ -283,7 +275,7 @@ def describe(probe: NodeInfo, options: dict, rendered: str | None = None) -> Nod
         if options["timelock"] and not config.problems and not leaving and node.can_be_made_anew:
             look["anew"] = _anew(node, probe)
     except Refusal as refusal:
-        look["problems"].append(fault_of(refusal))
+        look["problems"].append(refusal.as_data())
     for change in filter(None, (look["planned"], look["anew"])):
         change["diff"] = diff_to_show(change["diff"], probe)
     return look
@@ -301,7 +293,7 @@ def _compare_with_pod(template: ClientConfig, probe: NodeInfo, options: dict) ->
     as_in_pod = cast("NodeInfo", {**probe, "files": files, "environment": in_pod["environment"]})
     made = NodeConfig(as_in_pod, options).read()
     if made.problems:
-        return sorted({f"what the plan refuses as {code}" for code, _found in made.problems})
+        return sorted({f"what the plan refuses as {problem.code}" for problem in made.problems})
     given, found = (
         {**config.shared(), **(config.kvs or {}), "quorum": config.quorum, "kvs": None} for config in (template, made)
     )
@@ -326,24 +318,26 @@ def _anew(node: NodeConfig, probe: NodeInfo) -> Change:
     try:
         new = node.anew()
     except Refusal as refusal:
-        return {"diff": "", "changed": False, "problems": [fault_of(refusal)]}
+        return {"diff": "", "changed": False, "problems": [refusal.as_data()]}
     return {"diff": new.diff_redacted, "changed": bool(new.changed_files), "problems": _of_tls_files(probe)}
 
 
-def _of_tls_files(probe: NodeInfo) -> list[Fault]:
-    problems: list[Fault] = []
+def _of_tls_files(probe: NodeInfo) -> list[FindingData]:
+    problems = []
     if probe["missing_files"]:
         found = f"{', '.join(probe['missing_files'])} does not exist on the node, or is no file."
-        problems.append({"code": "config-tls-missing", "found": found})
-    if probe["unreadable_files"]:
-        problems.append(_unreadable(probe["unreadable_files"], probe["process"]["user"]["uid"]))
-    return problems
+        problems.append(Finding("config-tls-missing", found))
+    if paths := probe["unreadable_files"]:
+        uid = probe["process"]["user"]["uid"]
+        found = f"{', '.join(paths)} cannot be read by the service, which runs as the user {uid}."
+        do = f"Let that user read it, and enter each folder above it: namei -l {shlex.quote(paths[0])} shows them."
+        problems.append(Finding("config-tls-missing", found, do))
+    return [problem.as_data() for problem in problems]
 
 
-def _problem(problem: Problem, path: str) -> Fault:
-    """A problem as a dictionary. One that names no file, and has no advice of its own, is given ``path``."""
-    code, found = problem
-    is_placed = path in found or " (line " in found
-    if code == "config-invalid" and problem.do in (None, CODES[code].do) and not is_placed:
-        found = f"{path}: {found}"
-    return Fault(code=code, found=found, do=problem.do) if problem.do else Fault(code=code, found=found)
+def _name_file(problem: Finding, paths: tuple[str, str]) -> FindingData:
+    """Return a problem as data. One that names neither of the ``paths``, and has the usual advice, gets the first."""
+    is_general = problem.code == "config-invalid" and problem.do in (None, CODES[problem.code].do)
+    if is_general and not any(path and path in problem.found for path in paths):
+        problem = problem.copy_with(found=f"{paths[0]}: {problem.found}")
+    return problem.as_data()

@@ -9,20 +9,12 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator
 
+from ..findings import Finding
 from ..stores.postgres.settings import JUDGED
 from .documents import Mapping
 from .driver_settings import DEFAULT_PORT, PATH, UNKNOWN_PATH, DriverSettings, Setting, driver_settings
 from .known_keys import Objection, Refused, objection
-from .store_settings import (
-    Options,
-    Problem,
-    StoreAddress,
-    given_of,
-    is_unresolved,
-    told,
-    wants_all_verified,
-    wrong_port,
-)
+from .store_settings import Options, StoreAddress, given_of, is_unresolved, told, wants_all_verified, wrong_port
 from .versions import parse_version
 
 OPTIONS = Options(
@@ -61,7 +53,7 @@ def postgres_address(
     """``runtime`` is the runtime configuration's ``keyValueService``; ``version`` the client's, None for the newest."""
     if overrides.get("sslmode") not in (None, *MODES):
         found = f"sslmode in atlasdb_kvs_overrides is {overrides['sslmode']}, which PostgreSQL does not know."
-        return StoreAddress(None, [Problem("config-invalid", found, f"It may be {', '.join(MODES)}.")])
+        return StoreAddress(None, [Finding("config-invalid", found, f"It may be {', '.join(MODES)}.")])
     settings = driver_settings(connection, runtime, version)
     user, tls = settings.get("user"), _tls(settings, overrides)
     said = {
@@ -73,7 +65,7 @@ def postgres_address(
     }
     path = settings.get("currentSchema")
     # A login that only the service can resolve may be the same as the operator's override.
-    service_user = overrides.get("user") if isinstance(user, Problem) or is_unresolved(user) else user
+    service_user = overrides.get("user") if isinstance(user, Finding) or is_unresolved(user) else user
     if service_user is not user and path is None and not overrides.get("service_user"):
         path = UNKNOWN_PATH
     own = _own_settings(settings.get("options"))
@@ -95,13 +87,13 @@ def _server(settings: DriverSettings, given: dict) -> dict:
     if own and all(_WITH_PORT.match(host) for host in own):
         return {"hosts": None, "port": DEFAULT_PORT}
     if len(set(ports)) == 1 or "port" in given:
-        untold = next((host for host in hosts if isinstance(host, Problem)), None)
+        untold = next((host for host in hosts if isinstance(host, Finding)), None)
         return {"hosts": untold or [host.strip("[]") for host in hosts], "port": ports[0]}
     if own:
         found = "The hosts of the connection have several ports."
-        return {"hosts": None, "port": Problem("config-invalid", found, _GIVE_PORT)}
+        return {"hosts": None, "port": Finding("config-invalid", found, _GIVE_PORT)}
     parts = [*hosts, *ports, *map(wrong_port, ports)]
-    untold = next((part for part in parts if isinstance(part, Problem)), None)
+    untold = next((part for part in parts if isinstance(part, Finding)), None)
     return {"hosts": untold or [_with_port(*map(str, pair)) for pair in settings.hosts], "port": DEFAULT_PORT}
 
 
@@ -113,11 +105,11 @@ def _tls(settings: DriverSettings, overrides: dict) -> dict:
     """The TLS options: as strict as the service's, or stricter if the operator asks. File paths are the node's."""
     mode, ssl = settings.get("sslmode"), settings.get("ssl")
     if mode is None and ssl is not None:
-        mode = ssl if isinstance(ssl, Problem) or is_unresolved(ssl) else ("verify-full" if _is_on(ssl) else None)
+        mode = ssl if isinstance(ssl, Finding) or is_unresolved(ssl) else ("verify-full" if _is_on(ssl) else None)
     if isinstance(mode, str) and not is_unresolved(mode):
         mode = mode.lower()
         if mode not in MODES:
-            mode = Problem("config-invalid", f"sslmode of the connection is {mode}, which PostgreSQL does not know.")
+            mode = Finding("config-invalid", f"sslmode of the connection is {mode}, which PostgreSQL does not know.")
         elif mode in _VERIFYING and str(settings.get("sslfactory")).endswith("NonValidatingFactory"):
             mode = "require"
     if wants_all_verified(overrides):
@@ -180,7 +172,7 @@ def _judged(
     for name, setting in {**settings.parameters, **of_connection}.items():
         if name in judgements and setting.value is not None:
             speaks_against, refused = judgements[name]
-            if isinstance(setting.value, Problem) or speaks_against(setting.value):
+            if isinstance(setting.value, Finding) or speaks_against(setting.value):
                 yield objection(setting.key, refused)
 
 
@@ -211,7 +203,7 @@ def options_decide(options: str) -> bool:
     return found is None or not found.keys().isdisjoint(_DECIDING)
 
 
-def _own_settings(options: str | Problem | None) -> dict[str, str]:
+def _own_settings(options: str | Finding | None) -> dict[str, str]:
     """Those of the settings that a plan judges which the service sets for itself, whatever the server has."""
     found = (_settings_in(options) if isinstance(options, str) else None) or {}
     return {name: found[name] for name in JUDGED if name in found and not is_unresolved(found[name])}

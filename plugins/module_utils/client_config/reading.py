@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass, field, replace
 
+from ..findings import Finding
 from ..look import ServiceRoute, Shared
 from ..node.files.names import is_hold
 from ..refusal import Refusal
@@ -21,7 +22,7 @@ from .logins import login_of
 from .namespaces import namespace_of
 from .service_route import service_route
 from .store_address import store_address
-from .store_settings import Problem
+from .store_settings import drop_repeated
 from .values import mapping_of, text_of, texts_of
 from .versions import RUNTIME_ALONE_SWITCHES, parse_version
 
@@ -78,7 +79,7 @@ class ClientConfig:
     local_server: str | None = field(default=None, repr=False)
     punch_interval: str | None = None
     remote_timestamp_servers: list = field(default_factory=list)
-    problems: list[Problem] = field(default_factory=list)
+    problems: list[Finding] = field(default_factory=list)
 
     def shared(self) -> Shared:
         """What the nodes of one service must agree on, without secrets and without what belongs to a single node."""
@@ -133,8 +134,8 @@ def read_config(
         except Refusal as refusal:
             if refusal.code == "controller-requirements":
                 raise
-            found["problems"].append(Problem(refusal.code, refusal.found, refusal.do))
-        found["problems"] = list(dict.fromkeys(found["problems"]))
+            found["problems"].append(refusal.copy_with())
+        found["problems"] = drop_repeated(found["problems"])
         return ClientConfig(**found)
 
     config = read(java_options)
@@ -147,17 +148,18 @@ def _explained(running: ClientConfig, of_files: ClientConfig, names: Collection[
     ``running`` was read with the options, and ``of_files`` without them.
     """
     by_options = f"By Java options ({', '.join(names)})"
+    without_options = {problem.found for problem in of_files.problems}
     problems = [
         problem
-        if problem in of_files.problems or any(name in problem[1] for name in names)
-        else Problem(problem[0], f"{by_options}: {problem[1]}", getattr(problem, "do", None))
+        if problem.found in without_options or any(name in problem.found for name in names)
+        else problem.copy_with(found=f"{by_options}: {problem.found}")
         for problem in running.problems
     ]
     if None in (running.namespace, of_files.namespace) or running.namespace == of_files.namespace:
         return replace(running, problems=problems)
     found = f"{by_options} the namespace is {running.namespace}, and by the file {of_files.namespace}."
     do = "Write the right one into every node's file, and start the nodes without the option."
-    return replace(running, kvs=None, problems=[*problems, Problem("config-invalid", found, do)])
+    return replace(running, kvs=None, problems=[*problems, Finding("config-invalid", found, do)])
 
 
 def _read(
@@ -195,8 +197,8 @@ def _read(
     found["harmless_keys"] = [one.key for one in against if one.key in harmless_keys]
     found["harmless_keys"] += [name for name in java_options if name in harmless_keys]
     unsettled = [one for one in against if one.key not in harmless_keys and not one.is_settled(overrides)]
-    found["remarks"] = [one.problem[1] for one in unsettled if one.is_remark]
-    open_ = [one.problem for one in unsettled if not one.is_remark]
+    found["remarks"] = [one.problem.found for one in unsettled if not one.problem.refuses]
+    open_ = [one.problem for one in unsettled if one.problem.refuses]
     found["problems"] += open_
     found["kvs"] = None if open_ else address.kvs
     found["way"] = service_route(kvs, of_runtime, version) if found["kvs"] else None
@@ -232,7 +234,7 @@ def _mode(found: dict, install: Mapping, runtime: Mapping | None, version: str |
 
     def objects(when: bool, sentence: str, block: Mapping | None) -> None:
         if when:
-            found["problems"].append(Problem("config-invalid", f"{sentence}{at(block)}."))
+            found["problems"].append(Finding("config-invalid", f"{sentence}{at(block)}."))
 
     objects(leader is not None and remote, "There are both a leader block and a lock or timestamp block", leader)
     objects(leader is not None and timelock is not None, "There are both a leader and a timelock block", timelock)
@@ -261,7 +263,7 @@ def _mode(found: dict, install: Mapping, runtime: Mapping | None, version: str |
         found["remote_timestamp_servers"] = list(dict.fromkeys(servers))
         named = ", ".join(found["remote_timestamp_servers"]) or "no server"
         sentence = f"The service takes its timestamps from {named}."
-        found["problems"].append(Problem("config-remote-timestamps", sentence))
+        found["problems"].append(Finding("config-remote-timestamps", sentence))
         return REMOTE
     if timelock is None and not (switch is not None and alone):
         return EMBEDDED
@@ -273,5 +275,5 @@ def _mode(found: dict, install: Mapping, runtime: Mapping | None, version: str |
     if not servers:
         do = None if runtime else "If the servers stand in a runtime file, name it in atlasdb_runtime_config_path."
         said = f"The configuration is for TimeLock, but names no server{at(source)}."
-        found["problems"].append(Problem("config-invalid", said, do))
+        found["problems"].append(Finding("config-invalid", said, do))
     return TIMELOCK

@@ -91,10 +91,8 @@ def _require_same_store(before, after, namespace: str) -> None:
         raise Refusal(
             "config-namespace-mismatch", found, "Keep the namespace: a service on Cassandra cannot be renamed."
         )
-    for code, found in after.problems:
-        if code == "config-namespace-mismatch":
-            raise Refusal(code, found, _MAY_DIFFER)
-        raise Refusal(code, found)
+    for problem in after.problems:
+        raise Refusal(problem.code, problem.found, _MAY_DIFFER if problem.code == "config-namespace-mismatch" else None)
     if after.kvs != before.kvs:
         found = (
             f"The database takes its name from the namespace. With the namespace {namespace} the service would use"

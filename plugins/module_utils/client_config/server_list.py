@@ -71,8 +71,7 @@ def _put(plan: Plan, block: Block, name: str, servers: list[str]) -> None:
 
 def _require_same_but_servers(before: ClientConfig, after: ClientConfig, servers: list[str]) -> None:
     if after.problems:
-        code, found = after.problems[0]
-        raise Refusal(code, found)
+        raise Refusal(after.problems[0].code, after.problems[0].found)
     listed = after.timelock.servers if after.timelock else []
     rest: Shared = {**after.shared(), "timelock_servers": before.shared()["timelock_servers"]}
     if in_order(listed) != in_order(servers) or rest != before.shared():

@@ -8,11 +8,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from ..findings import Finding
 from .cassandra_address import cassandra_address
 from .documents import Mapping, at
 from .known_keys import Refused, objection
 from .postgres_address import postgres_address
-from .store_settings import Problem, StoreAddress, is_unresolved
+from .store_settings import StoreAddress, is_unresolved
 from .values import mapping_of, text_of
 
 NOT_BUILT = ("oracle",)
@@ -22,12 +23,12 @@ _OF_ANOTHER = Refused("lets the clients of a process share connections, whicheve
 
 
 def store_address(
-    block: Mapping, runtime: Mapping | None, namespace: str | Problem, overrides: dict, version: str | None
+    block: Mapping, runtime: Mapping | None, namespace: str | Finding, overrides: dict, version: str | None
 ) -> StoreAddress:
     """Where the store of a ``keyValueService`` block is (facts: CassandraKeyValueServiceConfig.java,
     DbKeyValueServiceConfig.java).
 
-    ``runtime`` is the runtime configuration's ``keyValueService``, ``namespace`` the client's namespace or the Problem
+    ``runtime`` is the runtime configuration's ``keyValueService``, ``namespace`` the client's namespace or the Finding
     that hides it, ``version`` the client's, None for the newest. Raises Refusal ``config-invalid`` for values of a
     wrong kind.
     """
@@ -36,18 +37,18 @@ def store_address(
         return cassandra_address(block, runtime, namespace, overrides, version)
     if is_unresolved(kind):
         found = "The type of the store is a placeholder."
-        return StoreAddress(None, [Problem("config-secret-encrypted", found, "Write it into every node's file.")])
+        return StoreAddress(None, [Finding("config-secret-encrypted", found, "Write it into every node's file.")])
     if kind != "relational":
         return _unsupported(f"The store type is {kind}.")
     connection = mapping_of(block, "connection", "keyValueService.connection")
     if connection is None:
-        return StoreAddress(None, [Problem("config-invalid", f"keyValueService has no connection{at(block)}.")])
+        return StoreAddress(None, [Finding("config-invalid", f"keyValueService has no connection{at(block)}.")])
     ddl = mapping_of(block, "ddl", "keyValueService.ddl")
     database_kind = text_of(connection, "type", "connection")
     ddl_kind = text_of(ddl, "type", "ddl") if ddl else None
     if ddl_kind not in (None, database_kind):
         found = f"ddl is for {ddl_kind}, but connection is for {database_kind}{at(ddl)}."
-        return StoreAddress(None, [Problem("config-invalid", found)])
+        return StoreAddress(None, [Finding("config-invalid", found)])
     if database_kind in NOT_BUILT:
         return _unsupported(f"The database type {database_kind} is not supported.")
     if database_kind != "postgres":
@@ -61,4 +62,4 @@ def store_address(
 
 
 def _unsupported(found: str) -> StoreAddress:
-    return StoreAddress(None, [Problem("config-store-unsupported", found)])
+    return StoreAddress(None, [Finding("config-store-unsupported", found)])

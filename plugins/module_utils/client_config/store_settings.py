@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Merges a configuration's store settings with the operator's overrides, and reports missing values."""
+"""Merges a configuration's store settings with the operator's overrides, and reports missing values.
+
+A Finding stands in for a value that cannot be read from the file.
+"""
 
 from __future__ import annotations
 
@@ -10,6 +13,7 @@ import re
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from ..findings import Finding
 from ..printable import key_name
 from ..refusal import Refusal
 from .documents import Alias, Mapping, Node, Scalar, at, is_null, resolved
@@ -29,20 +33,6 @@ NAMESPACE = "namespace"
 """A key of the overrides that is no option of ``kvs``."""
 
 
-class Problem(tuple):
-    """A pair of code and finding. ``do`` is the advice, or None for the code's default advice.
-
-    A Problem also stands in for a value that cannot be read from the file.
-    """
-
-    do: str | None
-
-    def __new__(cls, code: str, found: str, do: str | None = None) -> Problem:
-        problem = super().__new__(cls, (code, found))
-        problem.do = do
-        return problem
-
-
 @dataclass(eq=False)
 class Replaced(Scalar):
     """A tree node for a value that the running service gets from a Java ``option``."""
@@ -53,6 +43,14 @@ class Replaced(Scalar):
     def by(cls, option: str, at: Node) -> Replaced:
         """A value that ``option`` sets, at the position of the node ``at``."""
         return cls(at.start, at.end, None, None, f"${{-D{option}}}", False, option)
+
+
+def drop_repeated(problems: list[Finding]) -> list[Finding]:
+    """Return each of the ``problems`` once, with the first advice that was given for it."""
+    first: dict[tuple[str, str], Finding] = {}
+    for problem in problems:
+        first.setdefault((problem.code, problem.found), problem)
+    return list(first.values())
 
 
 def is_unresolved(value: object) -> bool:
@@ -66,37 +64,37 @@ def with_placeholders(text: str, replaced_by: Callable[[str], str]) -> str:
     return _PLACEHOLDER.sub(lambda found: replaced_by(found.group()), head + brace) + tail
 
 
-def unresolved(name: str, option: str) -> Problem:
-    """The Problem for a placeholder under AtlasDB's key ``name``. Giving ``option`` of ``kvs`` settles it."""
-    return Problem(
+def unresolved(name: str, option: str) -> Finding:
+    """The Finding for a placeholder under AtlasDB's key ``name``. Giving ``option`` of ``kvs`` settles it."""
+    return Finding(
         "config-secret-encrypted",
         f"{name} of the store is encrypted or a placeholder.",
         f"Only the service itself can resolve that: give {option} with atlasdb_kvs_overrides, a secret from a vault.",
     )
 
 
-def told(block: Mapping, key: str, name: str) -> str | Problem | None:
+def told(block: Mapping, key: str, name: str) -> str | Finding | None:
     """The text under ``key`` as AtlasDB reads it, None where it is absent; ``name`` is the block's, for the message.
 
-    A Problem where AtlasDB reads another text than the one that is written.
+    A Finding where AtlasDB reads another text than the one that is written.
     """
     entry = block.entry(key)
     return None if entry is None or is_null(entry.value) else told_by(entry.value, key, name)
 
 
-def told_number(block: Mapping, key: str, name: str) -> str | Problem | None:
+def told_number(block: Mapping, key: str, name: str) -> str | Finding | None:
     """Like ``told``, for an integer. AtlasDB reads a quoted one as decimal."""
     value = told(block, key, name)
     return str(int(value)) if isinstance(value, str) and _QUOTED_NUMBER.match(value) else value
 
 
-def told_by(node: Node, key: str, name: str) -> str | Problem:
+def told_by(node: Node, key: str, name: str) -> str | Finding:
     """Like ``told``, for a node, which may be a list item."""
     value = resolved(node)
     if not isinstance(value, Scalar):
         raise Refusal("config-invalid", f"{key} in {name} is not a single value{at(value)}.")
     if isinstance(value, Replaced):
-        return Problem(
+        return Finding(
             "config-invalid",
             f"The Java option {value.option} replaces {key} in {name}.",
             "Give its value with atlasdb_kvs_overrides, or write it into every node's file and start them without it.",
@@ -108,8 +106,8 @@ def told_by(node: Node, key: str, name: str) -> str | Problem:
     return _misread(key, name, "is not quoted" if is_secret(key) else f"is {value.value} without quotes", value)
 
 
-def _misread(key: str, name: str, how: str, node: Node) -> Problem:
-    return Problem(
+def _misread(key: str, name: str, how: str, node: Node) -> Finding:
+    return Finding(
         "config-invalid",
         f"{key} in {name} {how}, which AtlasDB reads as a different text{at(node)}.",
         f"Find out which {key} the service really uses, and write that in quotes into every node's file.",
@@ -153,23 +151,23 @@ class Options:
         if unknown:
             found = f"No option of the store is called {', '.join(unknown)}."
             do = f"{_CORRECT} It may have {', '.join(sorted({*self.names, *_TLS, NAMESPACE}))}."
-            return StoreAddress(None, [Problem("config-invalid", found, do)])
+            return StoreAddress(None, [Finding("config-invalid", found, do)])
         given = given_of(overrides)
         if wrong := self._wrong_overrides(given):
-            return StoreAddress(None, [Problem("config-invalid", found, _CORRECT) for found in wrong])
+            return StoreAddress(None, [Finding("config-invalid", found, _CORRECT) for found in wrong])
         kvs = {**said, **{key: value for key, value in given.items() if key != NAMESPACE}}
-        untold = [value for value in kvs.values() if isinstance(value, Problem)]
+        untold = [value for value in kvs.values() if isinstance(value, Finding)]
         names = {**{key: name for key, (_block, name) in self.needed.items()}, **called}
         encrypted = _encrypted({key: value for key, value in said.items() if key not in given}, names)
         ports = filter(None, (wrong_port(kvs[name], block) for name in self.ports))
-        problems = list(dict.fromkeys([*untold, *encrypted, *self._missing(block, kvs), *ports]))
+        problems = drop_repeated([*untold, *encrypted, *self._missing(block, kvs), *ports])
         if problems:
             return StoreAddress(None, problems, objections)
         return StoreAddress({"type": self.kind, **kvs, **{port: int(kvs[port]) for port in self.ports}}, [], objections)
 
     def _missing(self, block: Mapping, kvs: dict) -> list:
         return [
-            Problem("config-invalid", f"{path} has no {name}{at(block)}.")
+            Finding("config-invalid", f"{path} has no {name}{at(block)}.")
             for key, (path, name) in self.needed.items()
             if kvs[key] in (None, "", [], [""])
         ]
@@ -191,7 +189,7 @@ class Options:
 
 
 def _encrypted(said: dict, names: dict[str, str]) -> list:
-    """A Problem for each value with a placeholder, which only the service itself can resolve."""
+    """A Finding for each value with a placeholder, which only the service itself can resolve."""
     texts = {key: " ".join(value) if isinstance(value, list) else value for key, value in said.items()}
     return [unresolved(names.get(key, key), key) for key, text in texts.items() if is_unresolved(text)]
 
@@ -210,9 +208,9 @@ def wants_all_verified(overrides: dict) -> bool:
     return str(overrides.get("validate_certs")).lower() in _TRUE
 
 
-def wrong_port(port: str | int | Problem, block: Mapping | None = None) -> Problem | None:
-    """The Problem if ``port`` is no valid port. An unresolved value passes."""
-    if isinstance(port, Problem) or is_unresolved(port) or (_PORT.match(str(port)) and 0 < int(port) < 65536):
+def wrong_port(port: str | int | Finding, block: Mapping | None = None) -> Finding | None:
+    """The Finding if ``port`` is no valid port. An unresolved value passes."""
+    if isinstance(port, Finding) or is_unresolved(port) or (_PORT.match(str(port)) and 0 < int(port) < 65536):
         return None
     found = f"The port {port} of the store{at(block)} is not a number from 1 to 65535."
-    return Problem("config-invalid", found)
+    return Finding("config-invalid", found)

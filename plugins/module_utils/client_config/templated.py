@@ -106,8 +106,7 @@ def _diff(old_text: str, new: Document) -> str:
 
 def _require_usable(after: ClientConfig) -> None:
     if after.problems:
-        code, found = after.problems[0]
-        raise Refusal("config-template", f"{code}: {found}")
+        raise Refusal("config-template", f"{after.problems[0].code}: {after.problems[0].found}")
     if after.mode != TIMELOCK:
         raise Refusal(
             "config-template", f"The template's result has the timestamp source '{after.mode}', not TimeLock."

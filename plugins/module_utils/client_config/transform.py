@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass, field
 
+from ..findings import Finding
 from ..node.files.names import is_hold
 from ..refusal import Refusal
 from ..timelock.servers import how_to_list, listed_as
@@ -22,7 +23,7 @@ from .plans import Plan, unsafe
 from .proofs import proved
 from .reading import FILE_NAMES
 from .redaction import masked
-from .store_settings import Problem, is_unresolved
+from .store_settings import is_unresolved
 from .values import mapping_of, text_of, texts_of
 from .versions import INSTALL_WITH_CLIENT, RUNTIME, shape_for
 
@@ -137,8 +138,8 @@ class _Work:
                 f"{runtime_block.pointer} is named both as the install block and as the runtime block.",
             )
         namespace = namespace_of(self._block.node, overrides)
-        for code, found in namespace.problems:
-            raise Refusal(code, found)
+        for problem in namespace.problems:
+            raise Refusal(problem.code, problem.found)
         for key in EMBEDDED_BLOCKS:
             if self._block.node.entry(key):
                 self.install.remove(self._block, key)
@@ -219,7 +220,7 @@ def _servers_list(timelock: TimelockBlock) -> dict:
     }
 
 
-def tls_problems(ssl: dict) -> list[Problem]:
+def tls_problems(ssl: dict) -> list[Finding]:
     """Why a client would not start with ``ssl``, which has AtlasDB's own keys (SslConfiguration.java)."""
     said = {option: str(ssl.get(key) or "") for option, key in SSL_OPTIONS.items()}
     wrong = {}
@@ -232,7 +233,7 @@ def tls_problems(ssl: dict) -> list[Problem]:
     if said["key_store_path"] and is_jks and not said["key_store_password"]:
         wrong["key_store_password"] = "is missing, and a JKS key store needs it", "Add it, from a vault."
     return [
-        Problem("config-tls-missing", f"{SSL_OPTIONS[option]} in timelock_client_ssl {found}.", do)
+        Finding("config-tls-missing", f"{SSL_OPTIONS[option]} in timelock_client_ssl {found}.", do)
         for option, (found, do) in wrong.items()
     ]
 

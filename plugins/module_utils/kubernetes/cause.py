@@ -14,7 +14,7 @@ from .. import masking
 from ..node.failed_start.cause import Explanation, excerpt, find_logged_cause, weigh_end
 from ..node.failed_start.entries import entries_of
 from ..node.failed_start.kinds import NOT_SERVING, OUT_OF_MEMORY, Reason
-from ..node.managers.interface import ended_by
+from ..node.managers.interface import Ending, ended_by
 from ..refusal import Refusal
 from .environment import environment_of, read_renderer_variables
 from .kubectl import Object
@@ -48,7 +48,8 @@ def cause_of(workload: Workload) -> WorkloadCause:
     # The error of a container that runs is newer than the end of the one before it.
     current = find_logged_cause(entries[:1], secrets, True) if "running" in container.get("state", {}) else None
     logged = current or find_logged_cause(entries, secrets, not (ended or container.get("restartCount")))
-    told = Explanation(current or weigh_end(logged, ended), "", ended, any(entries) and not logged)
+    reason = current or weigh_end(logged, ended)
+    told = Explanation(reason, "", ended.words if ended else "", any(entries) and not logged)
     symptom = masking.hide_secrets(said, secrets).rpartition("\n")[2] or workload.readiness
     kind, line = told.name_cause(Reason(NOT_SERVING, symptom))
     line = f"{_OUT_OF_MEMORY}: {line}" if kind == OUT_OF_MEMORY else line
@@ -62,11 +63,11 @@ def _find_failing_container(workload: Workload, pod: Pod | None) -> Object:
     return next(iter(failing or [one for one in containers if one["name"] == workload.container["name"]]), {})
 
 
-def _describe_end(container: Object) -> str:
+def _describe_end(container: Object) -> Ending | None:
     """Return how a container that is not ready has last failed, in the words for a host's process; or nothing."""
     ended = container.get("state", {}).get("terminated") or container.get("lastState", {}).get("terminated")
     if not ended or container["ready"] or not (ended["exitCode"] or ended.get("reason") == _OUT_OF_MEMORY):
-        return ""
+        return None
     return ended_by(ended["exitCode"], ended.get("reason") == _OUT_OF_MEMORY)
 
 

@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
 from ..addresses import spelled
+from ..findings import CLUSTER_ROUTE, Finding
 from .kubectl import Object
 
 _USUAL_DOMAIN = "cluster.local"
@@ -20,12 +21,17 @@ Lister = Callable[[str, str, str], Sequence[Object]]
 """The objects of a resource in a namespace that match a field selector, which may be empty. Raises Obstacle."""
 
 
-class Obstacle(Exception):
-    """Why a connection into the cluster cannot be made, and what to do, both as sentences."""
+class Obstacle(Finding, Exception):
+    """Why a connection into the cluster cannot be made, and what to do, both as sentences.
+
+    It has no code: that depends on who wanted the connection.
+    """
+
+    do: str
 
     def __init__(self, found: str, do: str) -> None:
-        super().__init__(found)
-        self.found, self.do = found, do
+        Finding.__init__(self, "", found, do, concerns=CLUSTER_ROUTE)
+        Exception.__init__(self, found)
 
 
 class PodName(NamedTuple):

@@ -14,7 +14,8 @@ import time
 from collections.abc import Sequence
 from typing import cast
 
-from ..look import File, FileInPod, FormerFiles, Marker, NodeInfo, Objection, ProcessInfo, TemplateInfo, objection_of
+from ..findings import NOTE, Finding
+from ..look import File, FileInPod, FormerFiles, Marker, NodeInfo, ProcessInfo, TemplateInfo
 from ..node.files.disk import sha256
 from ..node.files.switching import SWITCHED
 from ..node.processes.java import options_in
@@ -34,12 +35,12 @@ from .workload import Workload
 _PROXIES = ("istio-proxy", "linkerd-proxy", "consul-dataplane", "envoy-sidecar", "kuma-sidecar")
 _OF_A_SIBLING = ("path", "runtime_path", "container", "templates", "paused", "stop_timeout")
 """The settings in which workloads with one file may differ, and by which the call for one reads and stops the other."""
-_NO_PROBE: Objection = {
-    "code": "probe-blind",
-    "found": "The container has no readinessProbe, so it counts as serving as soon as it runs.",
-    "do": "Give it one: a slow start may be taken for a failed one.",
-    "is_grave": False,
-}
+_NO_PROBE = Finding(
+    "probe-blind",
+    "The container has no readinessProbe, so it counts as serving as soon as it runs.",
+    "Give it one: a slow start may be taken for a failed one.",
+    NOTE,
+)
 
 
 def look(workload: Workload) -> NodeInfo:
@@ -48,7 +49,7 @@ def look(workload: Workload) -> NodeInfo:
     hold, switch, live = notes.hold, notes.switch, workload.live_pods
     cause = None if workload.serves or (hold and not live) else cause_of(workload)
     objections, autoscalers, shared_with = survey(workload)
-    grave = [objection_of(one, True) for one in objections]
+    findings = [*objections, *([] if "readinessProbe" in workload.container else [_NO_PROBE])]
     environment = {name: one.value for name, one in environment_of(workload).items()}
     texts = b"".join(workload.text_of(one) for one in own)
     variables = {**environment, **{name: one.value for name, one in read_renderer_variables(workload).items()}}
@@ -77,7 +78,7 @@ def look(workload: Workload) -> NodeInfo:
         "start_timeout": seconds_to_start(workload.spec, settings.start_timeout),
         "restarts": max((pod.failures(workload.container["name"]) for pod in live), default=0),
         "java_options": options_in(words_of(workload.container, environment.values())),
-        "objections": grave + ([] if "readinessProbe" in workload.container else [_NO_PROBE]),
+        "objections": [finding.as_objection() for finding in findings],
         "start_command": shlex.join(
             [*workload.kubectl.command, "scale", workload.name, f"--replicas={workload.replicas_to_serve}"]
         ),

@@ -12,6 +12,7 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Any, Callable, Dict, List, NamedTuple
 
+from ..findings import NO_PROGRAM
 from ..node.commands.program import Answer
 from ..refusal import Refusal
 
@@ -31,6 +32,7 @@ _DENIED = re.compile(r"[Ff]orbidden|Unauthorized|must be logged in|[Ii]nvalid|Ba
 _NOT_ADMITTED = re.compile(r"(exceeded|failed) quota|denied (the )?request|violates PodSecurity")
 _NO_ROOM = re.compile(r"exceeded quota: [a-z0-9.-]+")
 _RULE = re.compile(r"""ValidatingAdmissionPolicy '[a-z0-9.-]+'|admission webhook "[a-z0-9.-]+\"""")
+PROGRAM_NOT_FOUND = re.compile(r"exec: .*(executable file not found|no such file)")
 _QUOTES_OBJECT = re.compile(r"(map\[|[{]|\[\]byte).*", re.DOTALL)
 _WRITE_OPTIONS = {
     "create": ("--filename=-", "--validate=false", f"--field-manager={FIELD_MANAGER}"),
@@ -221,8 +223,10 @@ def _failure(call: str, printed: str, given: Object | None) -> Refusal:
         said = (reason[0] if reason else "no answer") + (f", by {rule[0]}" if rule else "")
         said += " (the rest is hidden, since it may quote the configuration)"
     found = f"{call} has failed: {said.rstrip('.')}."
+    concerns = NO_PROGRAM if PROGRAM_NOT_FOUND.search(said) else ""
     if _CHANGED.search(printed):
-        return Unsettled("config-changed", found, "Find what changes the workload all the time, and pause that.")
+        do = "Find what changes the workload all the time, and pause that."
+        return Unsettled("config-changed", found, do, concerns)
     if _DENIED.search(printed) and not printed.startswith("Unable to connect"):
-        return Refusal("workload-denied", found, _ADMIT_IT if _NOT_ADMITTED.search(printed) else None)
-    return Unsettled("node-unreachable", found, _REACH_IT)
+        return Refusal("workload-denied", found, _ADMIT_IT if _NOT_ADMITTED.search(printed) else None, concerns)
+    return Unsettled("node-unreachable", found, _REACH_IT, concerns)

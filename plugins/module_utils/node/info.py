@@ -15,20 +15,8 @@ import shutil
 import stat
 import time
 
-from ..look import (
-    File,
-    FormerFiles,
-    HealthAnswer,
-    Marker,
-    NodeInfo,
-    Objection,
-    Reach,
-    Sight,
-    Switched,
-    Writable,
-    fault_of,
-    objection_of,
-)
+from ..findings import NOTE, FindingData
+from ..look import File, FormerFiles, HealthAnswer, Marker, NodeInfo, Reach, Sight, Switched, Writable
 from ..refusal import Refusal
 from . import offline, staging
 from .commands.launch import predict_stop
@@ -126,7 +114,7 @@ def _course(
     restarts, began = restarts_of(node, seen, log_path)
     course: NodeInfo = {"restarts": restarts, "restarted_at": began if restarts else None}
     if not (what and is_told):
-        return {**course, "cause": None, "ended": seen.state.ended or None}
+        return {**course, "cause": None, "ended": seen.state.ended.words if seen.state.ended else None}
     cause = Cause(node, log_path)
     cause.see(seen)
     # Where the manager restarts it, an earlier process has logged why.
@@ -138,10 +126,10 @@ def _course(
     return {**course, "cause": {"kind": kind, "line": line, "evidence": evidence}, "ended": told.ended or None}
 
 
-def _of_moved_link(node: Node, seen: Look) -> list[Objection]:
+def _of_moved_link(node: Node, seen: Look) -> list[FindingData]:
     """It is not grave: the operator may go on with the new release, and once that runs the old hold does not matter."""
     moved = None if seen.running else moved_link(node, None)
-    return [objection_of(moved, False)] if moved else []
+    return [moved.copy_with(kind=NOTE).as_objection()] if moved else []
 
 
 def _how_to_start(node: Node) -> str:
@@ -221,11 +209,12 @@ def _file(beside: Beside) -> File:
         status = os.stat(path) if content is not None else None
     except (Refusal, OSError) as error:
         if isinstance(error, Refusal) and error.code != "config-missing":
-            found["refusal"] = fault_of(error)
+            found["refusal"] = error.as_data()
         return {**found, "exists": os.path.lexists(path), "error": getattr(error, "found", str(error))}
     if content is None or status is None:
         return {**found, "error": f"{path} does not exist."}
     why_not = plain_file.why_not_writable(path)
+    writable = Writable(ok=False, detail=why_not.found, do=why_not.do or "") if why_not else None
     return {
         **found,
         "exists": True,
@@ -234,5 +223,5 @@ def _file(beside: Beside) -> File:
         "mode": f"{stat.S_IMODE(status.st_mode):04o}",
         "uid": status.st_uid,
         "gid": status.st_gid,
-        "writable": Writable(ok=False, detail=why_not.detail, do=why_not.do) if why_not else {"ok": True, "detail": ""},
+        "writable": writable or {"ok": True, "detail": ""},
     }

@@ -16,6 +16,7 @@ from typing import Any, cast
 
 from ..addresses import split
 from ..arguments import KVS, LOGIN, TIMELOCK
+from ..findings import CLUSTER_ROUTE
 from ..planning import internal_errors
 from ..planning.checks.fence import old_login
 from ..planning.checks.timelock_checks import own_namespaces
@@ -199,7 +200,7 @@ def _look_at_store(named: dict, params: dict, ahead: dict, fleet: Fleet) -> Stor
             of_ports = store.other_ports(used | {split(end)[1] for node in nodes for end in node.process.connected})
             view.update(cast(StoreLook, sessions_of(store, named["ignore_sessions"], params["host_looks"])))
             view.update(cast(StoreLook, describe_store(store)))
-            view["replication"] += map(asdict, of_ports + store.hindrances())
+            view["replication"] += [finding.as_replication() for finding in of_ports + store.hindrances()]
             view["punches"] = read_punches(store, nodes, params["history_hours"], ahead)
             view["elsewhere"] = store.records_elsewhere([node.name for node in nodes])
             if new or (view["record"] or {}).get("fence"):
@@ -223,7 +224,7 @@ def viewpoint_of(nodes: Sequence[Mapping]) -> Viewpoint | None:
 
 def _with_way_into_cluster(refusal: Refusal, nodes: Sequence[Mapping]) -> Refusal:
     """What pods reach and the controller does not may be in their cluster, unless the route has found it there."""
-    if refusal.code not in _UNREACHED or not viewpoint_of(nodes) or INTO_KUBERNETES in refusal.found:
+    if refusal.code not in _UNREACHED or not viewpoint_of(nodes) or refusal.concerns == CLUSTER_ROUTE:
         return refusal
     do = f"If it runs in the cluster, where only pods reach it, add its namespace to {INTO_KUBERNETES}."
     return Refusal(refusal.code, refusal.found, f"{refusal.do} {do}")
@@ -234,7 +235,7 @@ def _look_at_timelock(params: dict) -> dict:
     nothing: dict = {"refusals": [], "namespaces": [], "fresh": {}, "ahead": {}}
     try:
         seen = probe_cluster(open_timelock(params))
-        silent = [f"{node['url']} {node['error']}" for node in seen["nodes"] if not node["reachable"]]
+        silent = {node["url"]: node["error"] for node in seen["nodes"] if not node["reachable"]}
         return {**nothing, "namespaces": seen["namespaces"], "silent": silent, "ahead": clocks_ahead(seen)}
     except Refusal as refusal:
         return {**nothing, "refusals": [_with_way_into_cluster(refusal, params["nodes"])]}

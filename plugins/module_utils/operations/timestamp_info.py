@@ -103,8 +103,8 @@ def describe_store(store: Store) -> dict:
         "corroboration": corroboration,
         "identity": store.identity(),
         "missing_rights": store.missing_rights(),
-        "record_at_risk": risk and {"found": risk.found, "do": risk.do},
-        "replication": [asdict(finding) for finding in store.replication()],
+        "record_at_risk": risk and risk.as_advice(),
+        "replication": [finding.as_replication() for finding in store.replication()],
         "filled": store.filled_table() if state.bound is None and state.backup is None else None,
         "record": record and record.flat(),
     }

@@ -10,6 +10,7 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
+from ..findings import NAMED_NODE
 from ..refusal import Refusal
 
 _CAUSES = (
@@ -58,12 +59,12 @@ _MEND = "Fix what it says, on the host or in the inventory. Leave the node in it
 def unread_host(name: str, result: Mapping[str, Any]) -> Refusal:
     """The refusal for a host whose first task has gone wrong with this ``result``."""
     if result.get("code"):
-        return Refusal(result["code"], f"{name}: {result['found']}", result["do"])
+        return Refusal.of({**result, "concerns": NAMED_NODE}, before=f"{name}: ")
     said = result.get("msg", "no reason given").rstrip(".")
     if of_become := said if result.get(BECOME_ADVICE) else become_silence(result):
-        return Refusal("node-unreachable", f"{name}: {of_become}.", advice_for(result))
+        return Refusal("node-unreachable", f"{name}: {of_become}.", advice_for(result), NAMED_NODE)
     what = "cannot be reached" if result.get("unreachable") else "could not be looked at"
-    return Refusal("node-unreachable", f"{name} {what}: {said}.", advice_for(result))
+    return Refusal("node-unreachable", f"{name} {what}: {said}.", advice_for(result), NAMED_NODE)
 
 
 def become_silence(result: Mapping[str, Any]) -> str | None:

@@ -13,7 +13,8 @@ import re
 from collections.abc import Collection
 from dataclasses import replace
 
-from .facts import ACCEPTED, Service
+from ..findings import Finding, note_accepted
+from .facts import Service
 
 
 def with_confirmed(service: Service, named: Collection[str], left_out: Collection[str] = ()) -> Service:
@@ -60,9 +61,9 @@ def describe_confirmed(confirmed: Collection[str], nodes: Collection[str]) -> st
     return f"the operator confirms that {', '.join(confirmed)} is down{leaving}"
 
 
-def note_confirmed(service: Service) -> list[str]:
+def note_confirmed(service: Service) -> list[Finding]:
     """Return the plan's note on the confirmed nodes, if there are any."""
     is_in_reason = any(_is_in_reason(service, name) for name in service.gone)
     reason = service.request.accept_unproven if is_in_reason else "timelock_confirmed_down"
-    note = f"{ACCEPTED} ({reason}): {describe_confirmed(service.confirmed_down, service.names)}"
-    return [note] if service.confirmed_down else []
+    confirmed = describe_confirmed(service.confirmed_down, service.names)
+    return [note_accepted(reason, confirmed)] if service.confirmed_down else []

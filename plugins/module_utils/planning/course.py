@@ -41,7 +41,8 @@ REHEARSED = "rehearsed"
 """How a run ended, as the record has it."""
 
 WAS_PUT_BACK = "put back"
-"""How the outcome on record begins if a run has failed, and has given the nodes their previous files."""
+WAS_LEFT_HELD = "left held"
+"""How a run ended that has failed or was given up: it has given the nodes their previous files, or has not."""
 
 
 @dataclass(frozen=True)

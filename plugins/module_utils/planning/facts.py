@@ -8,9 +8,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Any, Callable, List, Mapping, Union
+from typing import Any, Callable, List, Mapping
 
 from ..bound import ACTIVE, INVALIDATED
+from ..findings import Finding, note_accepted
 from ..look import Config
 from ..node.files import switching
 from ..refusal import Refusal
@@ -22,14 +23,8 @@ from .on_record import OnRecord
 from .starts import timelock_side
 from .store_look import StoreLook, never_held_a_bound
 
-Findings = List[Union[Refusal, str]]
+Findings = List[Finding]
 """What a check finds: refusals, and notes."""
-
-OF_TIMELOCK = "TimeLock: "
-"""The prefix of a note about TimeLock itself, which applies to every service."""
-
-ACCEPTED = "accepted unproven"
-"""The prefix of a note that says what was accepted without a proof, and why."""
 
 
 @dataclass(frozen=True)
@@ -42,11 +37,11 @@ class Timelock:
     refusals: tuple[Refusal, ...]
     namespaces: tuple[str, ...]
     fresh: Mapping[str | None, int | Refusal]
-    silent: tuple[str, ...] = ()
+    silent: Mapping[str, str] = field(default_factory=dict)
 
     @classmethod
     def of(cls, facts: Mapping[str, Any]) -> Timelock:
-        silent = tuple(facts.get("silent", ()))
+        silent = facts.get("silent", {})
         return cls(tuple(facts["refusals"]), tuple(facts["namespaces"]), facts.get("fresh") or {}, silent)
 
     def asked(self, namespace: str | None) -> int | Refusal | None:
@@ -103,9 +98,9 @@ class Request:
         """Whether the rollback is to do without TimeLock, which cannot be asked what it gave out."""
         return self.direction == REVERSE and self.highest_issued is not None
 
-    def unless_accepted(self, refusal: Refusal) -> Refusal | str:
+    def unless_accepted(self, refusal: Refusal) -> Finding:
         """The ``refusal``, or a note instead if the operator accepts missing proofs."""
-        return note_accepted(self.accept_unproven, refusal) if self.accept_unproven else refusal
+        return note_accepted(self.accept_unproven, refusal.found) if self.accept_unproven else refusal
 
 
 @dataclass(frozen=True)
@@ -376,8 +371,3 @@ class Service:
         if not self.whole or not self.on_timelock or not self.record.is_ts(self.store.get("bound")):
             return False
         return not any(node.running for node in self.nodes if node.mode != TIMELOCK)
-
-
-def note_accepted(reason: str | None, refusal: Refusal) -> str:
-    """The note on a ``refusal`` that the operator has accepted for this ``reason``."""
-    return f"{ACCEPTED} ({reason}): {refusal.found}"

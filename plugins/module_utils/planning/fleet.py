@@ -149,7 +149,7 @@ def _plan_services(nodes: list[FleetNode], stores: Stores, timelock: dict, setti
                 unseen(left_out, plan.version),
                 note_overlooked_clients(plan.view, unidentified_clients(clients, name)),
             )
-            plan = plan._replace(notes=[*plan.notes, *filter(None, notes)])
+            plan = plan.with_notes([*plan.noted, *filter(None, notes)])
         # The status is made of this plan later, where an error would cost all services theirs.
         trouble(plan, status_of(plan), no_command)
         return plan
@@ -217,11 +217,11 @@ def _as_way_out(service: Service, plan: ServicePlan, settings: Settings) -> Serv
         return plan  # The nodes have come up meanwhile.
     if choice is None:
         notes = note_on_choice(way_out, service, None)
-        return plan._replace(todo=LEFT_ALONE, refusals=[], nodes_to_stop=[], diffs={}, notes=notes)
+        return plan._replace(todo=LEFT_ALONE, refusals=[], nodes_to_stop=[], diffs={}).with_notes(notes)
     if plan.choice != settings["choices"].get(service.name):
         stale = Refusal("plan-stale", f"{service.name} has changed while it was read.", "See that no run works on it.")
         return plan.refused_for([stale.result()])
-    return plan._replace(notes=[*note_on_choice(way_out, service, choice), *plan.notes])
+    return plan.with_notes([*note_on_choice(way_out, service, choice), *plan.noted])
 
 
 def _limit(members: list[FleetNode], kept: KeptPlan | None) -> str:

@@ -11,13 +11,14 @@ from collections.abc import Callable
 from pathlib import PurePath
 from typing import cast
 
+from ..findings import FindingData
 from ..look import NodeLook
 from ..refusal import Refusal
 from .checks.inventory import services_of
 from .course import REFUSED
 from .next_command import Next
 from .nodes import FleetNode
-from .service_plan import Reason, ServicePlan
+from .service_plan import ServicePlan
 from .store_look import Stores
 
 INTERNAL_ERROR = "internal-error"
@@ -33,7 +34,7 @@ def refuse_for_error(service: str, error: Exception) -> Refusal:
 
 def plan_refusal(members: list[FleetNode], refusal: Refusal) -> ServicePlan:
     """Return the plan of a service of which nothing is known but the ``refusal``."""
-    names, refusals = [member["name"] for member in members], [cast(Reason, refusal.result())]
+    names, refusals = [member["name"] for member in members], [cast(FindingData, refusal.result())]
     return ServicePlan(
         service=members[0]["service"], nodes=names, coordinator=names[0], limit=",".join(names), timelock="unknown",
         modes=dict.fromkeys(names), up=dict.fromkeys(names), todo=REFUSED, refusals=refusals,

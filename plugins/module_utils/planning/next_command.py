@@ -11,8 +11,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from ..bound import ACTIVE, LARGEST_BOUND
+from ..findings import Finding
 from ..printable import limit_to
-from ..refusal import Refusal
 from .checks.manual_migration import needed_repair
 from .checks.node_checks import DOWN
 from .checks.record_checks import refuse_locked
@@ -60,7 +60,7 @@ class Call(NamedTuple):
     choice: Choice
 
 
-def next_command(service: Service, plan: ServicePlan, found: Sequence[Refusal | str]) -> Next:
+def next_command(service: Service, plan: ServicePlan, found: Sequence[Finding]) -> Next:
     """``plan`` is the one for the service's own request, and ``found`` is what the inventory's checks have found."""
 
     def planned(call: Call) -> ServicePlan:
@@ -100,7 +100,7 @@ def _reasons_for_no_start(service: Service, plan: ServicePlan) -> list[Mapping[s
     return [] if starts_one else list(plan.nodes_left_out.values())
 
 
-def _on_confirmation(service: Service, found: Sequence[Refusal | str]) -> str | None:
+def _on_confirmation(service: Service, found: Sequence[Finding]) -> str | None:
     """Return the command that the plan accepts if the operator confirms nodes to be down. It names none needlessly."""
 
     def accepted(names: list[str]) -> str | None:

@@ -10,7 +10,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple, TypedDict
 
-from ..look import Change, Config, Ends, Fault, Marker, NodeInfo, NodeLook, Objection, Switched, WorkloadInfo
+from ..findings import NAMED_NODE, Finding
+from ..look import Change, Config, Ends, Marker, NodeInfo, NodeLook, Switched, WorkloadInfo
 from ..node.files import switching
 from ..refusal import Refusal
 
@@ -118,6 +119,16 @@ class Node:
         return self.facts.get("probe") or {}
 
     @property
+    def problems(self) -> list[Finding]:
+        """What keeps it from being moved."""
+        return [Finding.of(data) for data in self.facts.get("problems") or []]
+
+    @property
+    def objections(self) -> list[Finding]:
+        """What speaks against stopping and starting it."""
+        return [Finding.of(data) for data in self.probe.get("objections", [])]
+
+    @property
     def workload(self) -> WorkloadInfo:
         """What only a workload of Kubernetes has; empty for a host."""
         return self.probe.get("workload") or {}
@@ -136,12 +147,12 @@ class Node:
         """Whether no run can work on it, because of its host or its disk."""
         facts = self.facts
         is_lost = facts.get("unreachable") or (facts.get("failed") and facts.get("code") in (None, NOT_WRITABLE))
-        return bool(is_lost) or any(problem["code"] == NOT_WRITABLE for problem in facts.get("problems") or [])
+        return bool(is_lost) or any(problem.code == NOT_WRITABLE for problem in self.problems)
 
     @property
     def has_no_file(self) -> bool:
         """Whether its install configuration is seen to be gone. The service may read one that Ansible may not."""
-        codes = [one["code"] for one in self.facts.get("problems") or []]
+        codes = [problem.code for problem in self.problems]
         return codes == ["config-missing"] and not self.probe.get("same_file")
 
     @property
@@ -270,9 +281,9 @@ class Node:
         """Whether a run has brought it to TimeLock, and its file is for embedded timestamps now."""
         return self.switched.get("how") == switching.SWITCHED and self.mode in EMBEDDED_MODES
 
-    def refusal(self, fault: Fault | Objection) -> Refusal:
-        """The refusal for a ``fault`` that its look has found."""
-        return Refusal(fault["code"], f"{self.name}: {fault['found']}", fault.get("do"))
+    def refusal(self, finding: Finding) -> Refusal:
+        """Return a ``finding`` of its look as a refusal that names it."""
+        return Refusal(finding.code, f"{self.name}: {finding.found}", finding.do, NAMED_NODE)
 
 
 def config_of(node: FleetNode) -> Config:

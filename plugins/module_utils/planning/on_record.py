@@ -10,7 +10,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from ..stores.record import FlatRecord, Holder, Numbers
-from .course import MIGRATE, MIGRATED, REVERSED, WAS_PUT_BACK
+from .course import MIGRATE, MIGRATED, REHEARSED, RENAMED, REVERSED, WAS_PUT_BACK
+from .old_texts import classify_old_outcome
 from .starts import EMBEDDED, UNKNOWN, timelock_side
 
 
@@ -41,9 +42,19 @@ class OnRecord:
         return self.document.get("rehearsal")
 
     @property
+    def outcome(self) -> str | None:
+        """How the last run has ended, as one of the outcomes in course.py; None if the record does not say."""
+        text = self.document.get("outcome")
+        if not text or text in (MIGRATED, RENAMED, REVERSED, REHEARSED, WAS_PUT_BACK):
+            return text
+        # An earlier release replaces the text, and leaves the kind of the text before it.
+        kind = self.document.get("outcome_kind") if self.document.get("outcome_kind_of") == text else None
+        return kind or classify_old_outcome(str(text))
+
+    @property
     def was_put_back(self) -> bool:
         """Whether the last run has given the nodes their previous files."""
-        return str(self.document.get("outcome")).startswith(WAS_PUT_BACK)
+        return self.outcome == WAS_PUT_BACK
 
     @property
     def epoch(self) -> int:
@@ -71,7 +82,7 @@ class OnRecord:
 
         That run was a rollback, or a migration that put the service back.
         """
-        outcome, procedure = self.document.get("outcome"), self.document.get("direction", MIGRATE)
+        outcome, procedure = self.outcome, self.document.get("direction", MIGRATE)
         return not self.unfinished and (
             outcome == REVERSED or (procedure == MIGRATE and outcome not in (None, MIGRATED))
         )

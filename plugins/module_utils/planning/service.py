@@ -10,6 +10,7 @@ from dataclasses import replace
 from types import ModuleType
 from typing import Iterable, cast
 
+from ..findings import Finding
 from ..refusal import Refusal
 from ..stores.record import Fence
 from . import sides
@@ -45,7 +46,7 @@ def procedure_for(request: Request) -> ModuleType:
     return new_service if request.is_new else ways[request.direction]
 
 
-def plan_service(service: Service, inventory_refusals: Iterable[Refusal | str]) -> ServicePlan:
+def plan_service(service: Service, inventory_refusals: Iterable[Finding]) -> ServicePlan:
     """``inventory_refusals`` come from the inventory's checks."""
     procedure = procedure_for(service.request)
     present, course = plan_course(service, procedure.course)
@@ -57,12 +58,12 @@ def plan_service(service: Service, inventory_refusals: Iterable[Refusal | str]) 
     refusals = _once([*by_inventory, *node_checks.check_nodes_ready(present, course, sound), *findings])
     if service.request.repair and service.state is not None and not needed_repair(service):
         refusals = []
-    notes = [finding for finding in (*by_inventory, *findings) if isinstance(finding, str)]
+    notes = [finding for finding in (*by_inventory, *findings) if not finding.refuses]
     notes += node_checks.note_held_but_running(service) + timelock_checks.note_silent_servers(service)
     notes += timelock_checks.note_short_list(service) + note_rewritten_at_start(service)
     todo = REFUSED if refusals else _todo(service.request, course)
     if todo == NEW:
-        notes.append(new_service.NOTE)
+        notes.append(new_service.IS_NEW)
     if todo in MOVES:
         notes += node_checks.note_left_out(course) + note_confirmed(service) + note_spared_pods(course)
         stopped = [node for node in service.nodes if node.name in course.stop]
@@ -72,8 +73,8 @@ def plan_service(service: Service, inventory_refusals: Iterable[Refusal | str]) 
     drifted += wall_clock_checks.find_timestamps_going_back(service) + find_old_files(service)
     refusals, drifted = advise_by_pods(service, refusals), advise_by_pods(service, drifted)
     plan = _seen(service)._replace(
-        refusals=[refusal.result() for refusal in refusals], drifted=[one.result() for one in drifted], notes=notes
-    )
+        refusals=[refusal.result() for refusal in refusals], drifted=[one.result() for one in drifted]
+    ).with_notes(notes)
     return _with_procedure(_with_run(plan, present, course, todo), service, present)
 
 

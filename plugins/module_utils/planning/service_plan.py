@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from typing import Any, Literal, Mapping, NamedTuple, Sequence, TypedDict, Union
 
+from ..findings import Finding, FindingData
 from ..identity import Identity
 from ..look import Sibling
 from ..run.journal_line import Witness
@@ -19,21 +20,13 @@ from ..stores.clients.sessions import View
 from ..stores.record import Fence, FlatRecord, Rehearsed, TaskFiles
 from ..stores.session_names import LockHolder, Session
 from .course import REFUSED
+from .old_texts import classify_old_note
 
 NOTHING: Any = {}
 """The default of a field that is a dictionary."""
 
 PlanResult = Mapping[str, object]
 """A ServicePlan as a dictionary."""
-
-
-class Reason(TypedDict):
-    """A Refusal as a plan carries it: its ``code``, what was ``found``, what to ``do``, and all three in ``msg``."""
-
-    code: str
-    found: str
-    do: str
-    msg: str
 
 
 class Seen(TypedDict):
@@ -60,12 +53,14 @@ class ServicePlan(NamedTuple):
     """0.1.0: The version of its AtlasDB client; None if no configuration was read."""
     limit: str = ""
     """0.5.0: The pattern for --limit that selects its nodes."""
-    refusals: Sequence[Reason] = ()
+    refusals: Sequence[FindingData] = ()
     """0.1.0: Why no run may work on it."""
-    drifted: Sequence[Reason] = ()
+    drifted: Sequence[FindingData] = ()
     """0.1.0: What is wrong with it, although it refuses no run."""
     notes: Sequence[str] = ()
     """0.1.0: What the plan has found and accepted."""
+    note_kinds: Sequence[FindingData] = ()
+    """0.6.0: The ``kind`` of each of those, and what it ``concerns``."""
 
     # The nodes, as they were read.
     nodes: Sequence[str] = ()
@@ -234,12 +229,24 @@ class ServicePlan(NamedTuple):
         unset = {"start_first": not self.start_first, "renames_back": self.renames_back is None}
         return {key: value for key, value in {**self._asdict(), **unread}.items() if not unset.get(key)}
 
-    def refused_for(self, refusals: Sequence[Reason]) -> ServicePlan:
+    def refused_for(self, refusals: Sequence[FindingData]) -> ServicePlan:
         """The plan with these ``refusals`` in place of its own."""
         return self._replace(todo=REFUSED, refusals=refusals, diffs={})
 
+    def with_notes(self, notes: Sequence[Finding]) -> ServicePlan:
+        """Return the plan with these ``notes`` in place of its own."""
+        kinds: list[FindingData] = [{"kind": one.kind.value, "concerns": one.concerns} for one in notes]
+        return self._replace(notes=[one.found for one in notes], note_kinds=kinds)
+
     @property
-    def findings(self) -> list[Reason]:
+    def noted(self) -> list[Finding]:
+        """Its notes, with their kinds."""
+        if not self.note_kinds:
+            return [classify_old_note(text) for text in self.notes]
+        return [Finding.of({**data, "found": text}) for text, data in zip(self.notes, self.note_kinds)]
+
+    @property
+    def findings(self) -> list[FindingData]:
         """The refusals, and what is wrong with the service although it refuses no run."""
         return [*self.refusals, *self.drifted]
 
@@ -270,7 +277,7 @@ class FleetPlan(TypedDict):
     """0.1.0: The plan of each, by name."""
     servers: list[str]
     """0.1.0: The servers of TimeLock that the plan is for."""
-    refusals: list[Reason]
+    refusals: list[FindingData]
     """0.1.0: The refusals that belong to no single service."""
     reasons: list[str]
     """0.1.0: All refusals, in words."""

@@ -158,7 +158,7 @@ def why_absent(node: Node) -> Refusal | None:
     """Why no run can work on ``node``, if the cause lies with its host or its disk."""
     if not node.is_absent:
         return None
-    unwritable = [problem for problem in node.facts.get("problems") or [] if problem["code"] == NOT_WRITABLE]
+    unwritable = [problem for problem in node.problems if problem.code == NOT_WRITABLE]
     return node.refusal(unwritable[0]) if unwritable else unread_host(node.name, node.facts)
 
 

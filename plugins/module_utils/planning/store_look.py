@@ -8,8 +8,9 @@ from __future__ import annotations
 
 from typing import Any, Mapping, Optional, TypedDict
 
+from ..findings import Finding, FindingData
 from ..identity import Identity
-from ..look import Ends, Remedy
+from ..look import Ends
 from ..refusal import Refusal
 from ..run.journal_line import Witness
 from ..stores.clients.sessions import SeenSessions
@@ -89,7 +90,7 @@ class StoreLook(SeenSessions, total=False):
     corroboration: list[Witness]
     identity: Identity
     missing_rights: list[str]
-    record_at_risk: Remedy | None
+    record_at_risk: FindingData | None
     replication: list[dict[str, Any]]
     record: FlatRecord | None
 
@@ -120,6 +121,11 @@ Stores = Mapping[str, Optional[StoreLook]]
 def never_held_a_bound(store: StoreLook) -> bool:
     """Whether ``store`` (a result of timestamp_info) looks as if its client began on TimeLock."""
     return store.get("code") == "bound-unreadable" and bool(store.get("empty_table"))
+
+
+def replication_of(store: StoreLook) -> list[Finding]:
+    """Return what the ``store`` has found of its standbys, subscribers and settings."""
+    return [Finding.of(data) for data in store.get("replication") or []]
 
 
 def asks_for_fence(store: StoreLook) -> bool:

@@ -10,6 +10,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from ..bound import ACTIVE
+from ..findings import Finding, note
 from ..node.files.epoch import SERVER_LIST
 from ..timelock.servers import in_order
 from .checks.first_start import has_ended, has_served
@@ -176,8 +177,12 @@ def _list_begun(service: Service) -> list[str] | None:
     return in_order(list(service.request.servers)) if record.document.get("holder") and SERVER_LIST in told else None
 
 
-def note_on_choice(way_out: str, service: Service, choice: Choice | None) -> list[str]:
-    """What an operator may not expect of the ``choice``."""
+def note_on_choice(way_out: str, service: Service, choice: Choice | None) -> list[Finding]:
+    """Return notes on what an operator may not expect of the ``choice``."""
+    return [note(text) for text in _describe_choice(way_out, service, choice)]
+
+
+def _describe_choice(way_out: str, service: Service, choice: Choice | None) -> list[str]:
     if choice is None and (begun := _list_begun(service)):
         return [f"a run began to bring the list {', '.join(begun)}. With that in timelock_server_urls it is resumed"]
     if choice is None:

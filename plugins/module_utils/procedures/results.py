@@ -219,6 +219,7 @@ class Recovery(StepResult):
     way: str = ""
     as_it_was: bool = False
     words: str = ""
+    words_if_serving: str | None = None
     turns_back: bool = False
     nodes_down: dict[str, str] = field(default_factory=dict)
     serving: None = None

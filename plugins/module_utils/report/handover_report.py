@@ -11,7 +11,7 @@ import tempfile
 from collections.abc import Mapping
 from itertools import islice
 
-from ..planning.checks.reach_checks import is_of_reach
+from ..findings import NODE_REACH
 from ..planning.outputs.document import REPORT, document
 from ..planning.outputs.verdict import FAILED
 from ..planning.service_plan import ServicePlan, service_plans
@@ -76,8 +76,9 @@ def _as_tried(service: dict, lines: list[Line]) -> dict:
     if not again:
         return service
     first = ServicePlan.of(service)
-    tried = filter(is_of_reach, ServicePlan.of(again[0][first.service]).notes)
-    return {**service, "notes": [*(note for note in first.notes if not is_of_reach(note)), *tried]}
+    tried = [note for note in ServicePlan.of(again[0][first.service]).noted if note.concerns == NODE_REACH]
+    plan = first.with_notes([*(note for note in first.noted if note.concerns != NODE_REACH), *tried])
+    return {**service, "notes": plan.notes, "note_kinds": plan.note_kinds}
 
 
 _IN_SHORT = ("outcome", "already", "ts", "fresh_before_start", "outage_seconds", "window_seconds", "failure", "left")

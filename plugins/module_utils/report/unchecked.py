@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ..planning.checks.reach_checks import NOT_CHECKED
+from ..findings import NOT_CHECKED, STORE_USE, UNCHECKED
 from ..planning.outputs.verdict import DONE, FAILED, MIGRATED
 from ..planning.service_plan import ServicePlan
 from ..procedures.table import procedure_taken, steps_of, title
@@ -88,9 +88,9 @@ def _of_store(plan: ServicePlan) -> list:
 
 
 def _of_notes(plan: ServicePlan) -> list:
-    said = [note[len(NOT_CHECKED) :] for note in plan.notes if note.startswith(NOT_CHECKED)]
-    # _of_store has said that one.
-    said = [one for one in said if not (plan.use_unseen and one.endswith(plan.use_unseen))]
+    # _of_store has the note on the store's use.
+    notes = [note for note in plan.noted if not (plan.use_unseen and note.concerns == STORE_USE)]
+    said = [note.found[len(NOT_CHECKED) :] for note in notes if note.kind is UNCHECKED]
     return [f"{one[0].upper()}{one[1:].rstrip('.')}." for one in said]
 
 

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from ..findings import CLOSED_PORT
 from ..refusal import CODES, Refusal
 from ..timelock import remedies
 from ..timelock.servers import majority
@@ -130,9 +131,9 @@ def _left_with(look: dict) -> str:
 
 def _remedy(failure: dict) -> str | None:
     """The client's remedy for ``failure``, as it holds for servers that this role starts and waits for."""
-    do = failure.get("do")
-    if do == remedies.NOT_LISTENING:
+    if failure.get("concerns") == CLOSED_PORT:
         return _DOES_NOT_LISTEN
+    do = failure.get("do")
     return do and do.replace(remedies.TIMEOUT, _START_TIMEOUT)
 
 

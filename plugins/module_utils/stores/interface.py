@@ -9,6 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from ..bound import StoreState
+from ..findings import Finding
 from ..identity import Identity
 from ..proofs import Guard
 from ..refusal import Refusal
@@ -25,6 +26,9 @@ REJECTED = "kvs-rejected"
 
 PUNCH_TABLE = "punch table"
 """The source in ``Store.corroboration`` that clients write to, whichever timestamp service they use."""
+
+MANUAL_BACKUP = "column 0x7472 of the timestamp table"
+"""The source there that is the backup of a migration by hand on Cassandra."""
 
 _LINE_ENDS = "\r\n"
 
@@ -55,17 +59,6 @@ IDLE_SESSIONS = "idle sessions"
 """What a Finding concerns: a run that writes to the store, a way back, the store as it is, or who is seen there."""
 BOUND_CHANGE = "bound change"
 """A Finding that concerns only a run that invalidates or restores the bound, and its rehearsal."""
-
-
-@dataclass(frozen=True)
-class Finding:
-    """Something about the store's servers. With a ``code`` it is a reason to refuse what it ``concerns``."""
-
-    concerns: str
-    found: str
-    do: str | None = None
-    code: str | None = None
-
 
 SHUT_OUT, INVALIDATE, RESTORE, LET_IN, OPEN = "shut out", "invalidate", "restore", "let in", "open"
 """The changes that a migration and its rollback make, in this order."""

@@ -211,6 +211,10 @@ class Document(TypedDict, total=False):
     # How a run has ended.
     outcome: str
     """``migrated``, ``reversed``, ``renamed``, ``rehearsed``, or in words how a failed run left it. Since 0.1.0."""
+    outcome_kind: str
+    """What those words mean: ``put back`` or ``left held``. Since 0.6.0."""
+    outcome_kind_of: str
+    """The words that the kind was written with. It does not count beside any other ``outcome``. Since 0.6.0."""
     rehearsed: Rehearsed
     """What the last rehearsal that restarted every node has measured. Since 0.3.0."""
     released: Tenure | None

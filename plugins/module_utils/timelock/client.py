@@ -20,7 +20,7 @@ from ..refusal import Refusal
 from ..route import with_route_obstacle
 from . import transport
 from .namespace import require_namespace
-from .remedies import SLOW, code_of, is_late, remedy_of
+from .remedies import SLOW, code_of, concern_of, is_late, remedy_of
 from .servers import Server, find_listed, majority, parse_servers
 from .transport import Deadline
 
@@ -52,6 +52,7 @@ class ServerState(TypedDict, total=False):
     code: str | None  # Unless it is reachable: the refusal's code.
     error: str | None  # What it has done instead.
     do: str | None  # The remedy.
+    concerns: str  # Only if nothing listens there: CLOSED_PORT.
     leader_seen: str | None  # Only in a probe with a fresh timestamp: the URL of the leader that it sees.
 
 
@@ -283,6 +284,8 @@ class TimeLock:
                     "do": None if reachable else remedy_of([answer], 1),
                 }
             )
+            if concerns := concern_of([answer], 1):
+                nodes[-1]["concerns"] = concerns
         return nodes
 
     def _ask_leader(self, namespace: str, request: transport.Request):
@@ -339,7 +342,7 @@ class TimeLock:
     def _below_quorum(self, answers: list[transport.Answer]) -> Refusal:
         found = f"No quorum of {self.quorum} of {len(self.servers)} servers answers: {_words(answers)}."
         silent = [answer.server for answer in answers if answer.kind == transport.SILENT]
-        refusal = Refusal(code_of(answers), found, remedy_of(answers, self.quorum))
+        refusal = Refusal(code_of(answers), found, remedy_of(answers, self.quorum), concern_of(answers, self.quorum))
         return with_route_obstacle(refusal, [(server.host, server.port) for server in silent])
 
     def _no_answer(self, namespace: str, answers: list[transport.Answer]) -> Refusal:

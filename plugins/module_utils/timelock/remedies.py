@@ -11,6 +11,7 @@ import socket
 import ssl
 from collections import Counter
 
+from ..findings import CLOSED_PORT
 from ..refusal import CODES
 from ..tls.context import NO_AUTHORITY
 from . import transport
@@ -65,13 +66,26 @@ def code_of(answers: list[Answer]) -> str:
 
 
 def remedy_of(answers: list[Answer], quorum: int) -> str:
-    """The remedy for the most frequent cause of the code of ``answers``. Waiting counts only if it gives a quorum."""
+    """The remedy for the most frequent cause of the code of ``answers``."""
+    typical = _find_typical_failure(answers, quorum)
+    return SLOW if typical is None else _remedy(typical) or CODES[code_of(answers)].do
+
+
+def concern_of(answers: list[Answer], quorum: int) -> str:
+    """Return what a refusal for ``answers`` concerns: CLOSED_PORT if that is their most frequent cause."""
+    typical = _find_typical_failure(answers, quorum)
+    return CLOSED_PORT if typical and isinstance(typical.error, ConnectionRefusedError) else ""
+
+
+def _find_typical_failure(answers: list[Answer], quorum: int) -> Answer | None:
+    """Return an answer with the most frequent cause; None if there is none, or if waiting would give a quorum."""
     code = code_of(answers)
     waited_for = [answer for answer in answers if answer.kind not in _CODES or is_late(answer)]
-    causes = [_remedy(answer) for answer in answers if _CODES.get(answer.kind) == code and not is_late(answer)]
-    if not causes or (code == "timelock-unreachable" and len(waited_for) >= quorum):
-        return SLOW
-    return Counter(causes).most_common(1)[0][0] or CODES[code].do
+    failures = [answer for answer in answers if _CODES.get(answer.kind) == code and not is_late(answer)]
+    if not failures or (code == "timelock-unreachable" and len(waited_for) >= quorum):
+        return None
+    counts = Counter(map(_remedy, failures))
+    return max(failures, key=lambda answer: counts[_remedy(answer)])
 
 
 def is_late(answer: Answer) -> bool:

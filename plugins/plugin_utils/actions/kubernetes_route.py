@@ -19,6 +19,7 @@ from functools import cache, partial
 from typing import NamedTuple
 
 from ...module_utils.addresses import spelled
+from ...module_utils.findings import Finding
 from ...module_utils.kubernetes.cluster_names import ClusterNames, Obstacle, Target
 from ...module_utils.printable import brief
 from ...module_utils.route import INTO_KUBERNETES, Route, Viewpoint
@@ -87,14 +88,14 @@ class KubernetesRoute(Route):
             return []
         return self.outside.addresses_of(found) if isinstance(found, str) else found
 
-    def hindrance(self, host: str, port: int) -> tuple[str, str] | None:
+    def hindrance(self, host: str, port: int) -> Finding | None:
         try:
             target = self._targets(host, port)[0]
             if not target.pod:
                 return self.outside.hindrance(target.host, target.port)
             self._try(*self._forward(host, port))
         except Obstacle as obstacle:
-            return f"{obstacle.found.rstrip('.')} ({INTO_KUBERNETES}).", obstacle.do
+            return obstacle.copy_with(found=f"{obstacle.found.rstrip('.')} ({INTO_KUBERNETES}).")
         return None
 
     @property

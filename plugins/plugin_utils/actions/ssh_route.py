@@ -27,6 +27,7 @@ from ansible.errors import AnsibleError
 from ansible.utils.path import makedirs_safe, unfrackpath
 
 from ...module_utils.addresses import joined, spelled
+from ...module_utils.findings import Finding
 from ...module_utils.route import Route
 from ..output.command_line import command_on
 from .forwarding import END_SECONDS, SILENCES, SILENT_SECONDS, Listeners
@@ -90,7 +91,7 @@ class SshRoute(Route):
         found = {line.split()[0].split("%")[0] for line in answer.stdout.splitlines() if line.strip()}
         return sorted(map(spelled, found)) if answer.returncode == 0 else super().addresses_of(host)
 
-    def hindrance(self, host: str, port: int) -> tuple[str, str] | None:
+    def hindrance(self, host: str, port: int) -> Finding | None:
         # ssh also exits with 0 if the login is lost meanwhile.
         passes = self._ssh("-W", joined(host, port), "there").returncode == 0 and self._is_logged_in()
         if passes or not _NAME.fullmatch(host):
@@ -98,14 +99,14 @@ class SshRoute(Route):
         trial = ("timeout", str(TRIAL_SECONDS), "bash", "-c", f": </dev/tcp/{host}/{port}")
         tried = self._run(*trial)
         if tried.returncode == _NOT_THERE:
-            return f"The route goes through {self._name}, which does not answer.", _COME_BACK
+            return Finding("", f"The route goes through {self._name}, which does not answer.", _COME_BACK)
         if tried.returncode == 0:
             self._forwards = False
             found = f"{self._name} reaches {host} port {port}, but its sshd forwards no connection there."
-            return found, _FORWARD.format(self._name)
+            return Finding("", found, _FORWARD.format(self._name))
         why = (tried.stderr.strip().splitlines() or [f"no answer within {TRIAL_SECONDS} s"])[0].rpartition(": ")[2]
         found = f"The route goes through {self._name}, which cannot reach {host} port {port}: {why}."
-        return found, _ROUTE.format(self._name, command_on(self._name, shlex.join(trial)))
+        return Finding("", found, _ROUTE.format(self._name, command_on(self._name, shlex.join(trial))))
 
     def _carry(self, target: str, end: socket.socket) -> None:
         with suppress(AnsibleError):

@@ -12,7 +12,6 @@ from __future__ import annotations
 import os
 from collections.abc import Mapping
 from itertools import islice
-from typing import NamedTuple
 
 from ansible import context
 from ansible.errors import AnsibleError
@@ -24,6 +23,7 @@ from ansible.playbook.task import Task
 from ansible.playbook.task_include import TaskInclude
 from ansible.template import Templar
 
+from ...module_utils.findings import NOTE, REFUSAL, UNCHECKED, Finding
 from ...module_utils.printable import printable
 from ...module_utils.refusal import Refusal
 from .. import ansible_insides as insides
@@ -31,16 +31,10 @@ from .task_trial import UNKNOWN, Runs, Trial, Turn, is_template
 
 OPTIONS = ("atlasdb_before_stop_tasks", "atlasdb_after_start_tasks")
 
+_MEND_IT = "Correct that task, or give the node what it needs."
+
 _TURNS = 20
 """How many items of a loop are tried."""
-
-
-class Findings(NamedTuple):
-    """Sentences on a node's hooks: includes whose names only the run knows, tasks that will fail, and that may."""
-
-    unseen: list[str]
-    faults: list[str]
-    doubts: list[str]
 
 
 def runs_hooks(variables: Mapping, templar: Templar) -> bool:
@@ -60,13 +54,14 @@ def _is_of_collection(playbook: str) -> bool:
     return by_name or os.path.isfile(os.path.join(os.path.dirname(playbook), "../roles/atlasdb/tasks/look.yml"))
 
 
-def try_task_files(variables: Mapping, templar: Templar, task: Task, loader: DataLoader) -> Findings:
-    """Raise Refusal ``inventory-vars-invalid`` if Ansible cannot load a file named by OPTIONS, or its includes.
+def try_task_files(variables: Mapping, templar: Templar, task: Task, loader: DataLoader) -> list[Finding]:
+    """Return the tasks of a node's hooks that will fail (refusals) or may (notes), and the includes left unchecked.
 
+    Raises Refusal ``inventory-vars-invalid`` if Ansible cannot load a file named by OPTIONS, or its includes.
     ``templar`` has the node's ``variables``, and ``task`` belongs to the same role. A task outside of roles is a
     user's own call of the module, which no hook follows.
     """
-    found = Findings([], [], [])
+    found: list[Finding] = []
     named = {option: file for option in OPTIONS if (file := templar.template(variables.get(option, "")))}
     if not named or insides.role_of(task) is None:
         return found
@@ -79,9 +74,11 @@ def try_task_files(variables: Mapping, templar: Templar, task: Task, loader: Dat
         except AnsibleError as error:
             said = f"{option} names {file}, which cannot be loaded: {_words(error)}."
             raise Refusal("inventory-vars-invalid", said, "Correct that option, or the file.") from None
-        found.unseen.extend(f"{option} includes {printable(name)}" for name in dict.fromkeys(files.unseen))
-        for own, noted in ((found.faults, trial.faults), (found.doubts, trial.doubts)):
-            own.extend(f"{option}, {one}" for one in dict.fromkeys(noted))
+        unseen = (f"{option} includes {printable(name)}" for name in dict.fromkeys(files.unseen))
+        found += [Finding("", include, kind=UNCHECKED) for include in unseen]
+        for kind, noted in ((REFUSAL, trial.faults), (NOTE, trial.doubts)):
+            tasks = (f"{option}, {one}" for one in dict.fromkeys(noted))
+            found += [Finding("inventory-vars-invalid", failing, _MEND_IT, kind) for failing in tasks]
             noted.clear()
     return found
 

@@ -32,11 +32,15 @@ Option = Dict[str, Any]
 
 
 class Kind(NamedTuple):
-    """A kind of value: what messages call it, its test, and whether a message may show a value that fails."""
+    """A kind of value: what messages call it, its test, and whether a message may show a value that fails.
+
+    A value that ``is_nested`` is a list or a dictionary, and so is given with -e as JSON.
+    """
 
     description: str
     fits: Test
     is_shown: bool = True
+    is_nested: bool = False
 
 
 def _declared_in(*roles: str) -> dict[str, Option]:
@@ -150,14 +154,14 @@ _OF_A_TYPE = {
     "float": Kind("a number of seconds", _is_amount),
     "str": _TEXT,
     "path": _TEXT,
-    "list": Kind("a list", _is_list),
-    "dict": Kind("a dictionary", lambda value: True, is_shown=False),
+    "list": Kind("a list", _is_list, is_nested=True),
+    "dict": Kind("a dictionary", lambda value: True, is_shown=False, is_nested=True),
 }
 """What a value must be besides valid: Ansible makes text of a list, and a number of true or nan."""
 
 _NARROWER = {
     "atlasdb_health_url": Kind("a URL, such as http://localhost:8080/health", _or_nothing(_is_url), is_shown=False),
-    "atlasdb_service_ports": Kind("a list of ports", _is_ports),
+    "atlasdb_service_ports": Kind("a list of ports", _is_ports, is_nested=True),
     # 60.0, as a division gives it, counts as whole.
     "atlasdb_start_timeout": Kind("a whole number of seconds", _is_amount),
     "atlasdb_stop_timeout": Kind("a whole number of seconds", _is_amount),
@@ -170,13 +174,17 @@ _NARROWER = {
 """In place of what ``_OF_A_TYPE`` says."""
 
 _WIDER = {
-    "timelock_ignore_sessions": Kind("a list of dictionaries with the keys user and application", _is_sessions),
-    "timelock_kvs_known_clients": Kind("a list of IP addresses or networks", _or_nothing(_is_addresses)),
-    "timelock_kvs_poolers": Kind("a list of host:port", _or_nothing(_is_servers), is_shown=False),
+    "timelock_ignore_sessions": Kind(
+        "a list of dictionaries with the keys user and application", _is_sessions, is_nested=True
+    ),
+    "timelock_kvs_known_clients": Kind(
+        "a list of IP addresses or networks", _or_nothing(_is_addresses), is_nested=True
+    ),
+    "timelock_kvs_poolers": Kind("a list of host:port", _or_nothing(_is_servers), is_shown=False, is_nested=True),
     "timelock_migration": _TEXT,  # The plan judges the choice.
     "timelock_protocol": Kind("http or https", _or_nothing(lambda value: str(value).lower() in ("http", "https"))),
-    "timelock_via_kubernetes": Kind("a list of namespaces of Kubernetes", _or_nothing(_is_namespaces)),
-    "timelock_waves": Kind("a list of numbers from 1 up", _is_waves),
+    "timelock_via_kubernetes": Kind("a list of namespaces of Kubernetes", _or_nothing(_is_namespaces), is_nested=True),
+    "timelock_waves": Kind("a list of numbers from 1 up", _is_waves, is_nested=True),
 }
 """In place of Ansible's validator too, which would refuse some values that work."""
 

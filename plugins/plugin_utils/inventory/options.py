@@ -16,6 +16,7 @@ from ansible import constants
 from ansible.errors import AnsibleError, AnsibleValueOmittedError
 from jinja2 import UndefinedError
 
+from ...module_utils.findings import Finding
 from ...module_utils.planning.ansible_errors import advice_for
 from ...module_utils.printable import printable
 from ...module_utils.refusal import Refusal
@@ -39,6 +40,7 @@ _MAY_BE_EMPTY = (*_MAY_BE_FALSE, "atlasdb_after_start_tasks", "atlasdb_before_st
 _WRITTEN = ("timelock_plan_file", "timelock_report_dir", "timelock_status_file")
 _NO_INVENTORY = ("group_vars", "host_vars", "vars_plugins")
 
+_INVALID = "inventory-vars-invalid"
 _DO = "Correct it where it is set: in the inventory, or after -e."
 _AS_INVENTORY = "which Ansible would read as part of the inventory"
 _ELSEWHERE = "Name a place outside the inventory's folder, or begin the name with a dot."
@@ -74,29 +76,29 @@ def refuse_options(variables: Mapping, value_of: Callable, only: tuple[str, ...]
             # The modules have defaults for a node's options.
             if not (isinstance(error, AnsibleValueOmittedError) and name.startswith("atlasdb_")):
                 said = unread(error)
-                wrong.append((f"{name} cannot be read: {said}", advice_for({"msg": f"template: {said}"})))
+                do = advice_for({"msg": f"template: {said}"})
+                wrong.append(Finding(_INVALID, f"{name} cannot be read: {said}", do))
     if wrong:
-        found, advice = zip(*sorted(wrong))
-        do = " ".join(one for one in dict.fromkeys(advice) if one != _DO)
-        raise Refusal("inventory-vars-invalid", f"{'; '.join(found)}.", do or _DO)
+        wrong.sort(key=lambda fault: fault.found)
+        do = " ".join(dict.fromkeys(fault.do for fault in wrong if fault.do))
+        raise Refusal(_INVALID, f"{'; '.join(fault.found for fault in wrong)}.", do or _DO)
 
 
-def _fault(name: str, variables: Mapping, value_of: Callable) -> tuple[str, str] | None:
+def _fault(name: str, variables: Mapping, value_of: Callable) -> Finding | None:
     """What is wrong with the option ``name``, and what to do."""
     value, kind = value_of(variables[name]), KINDS[name]
     if value is None and _needs_value(name, variables, value_of):
-        return f"{name} has no value", "Write a value after the colon, or remove that line."
+        return Finding(_INVALID, f"{name} has no value", "Write a value after the colon, or remove that line.")
     if (value is False and name in _MAY_BE_FALSE) or (value == [] and name in _MAY_BE_EMPTY):
         return None
     if not kind.fits(value):
         shown = f"{value!r}, which is " if kind.is_shown and not _has_password(value) else ""
-        is_json = kind.description.startswith(("a list", "a dictionary"))
-        return f"{name} is {shown}not {kind.description}", _AS_JSON if is_json else _DO
+        return Finding(_INVALID, f"{name} is {shown}not {kind.description}", _AS_JSON if kind.is_nested else None)
     if name in _WRITTEN and value and _is_inventory(str(value), variables, value_of):
-        return f"{name} is {value}, which is the inventory itself", "Name another file."
+        return Finding(_INVALID, f"{name} is {value}, which is the inventory itself", "Name another file.")
     # A killed run's journal could keep the next run from starting, with a service down.
     if name == "timelock_report_dir" and _becomes_inventory(str(value), variables, value_of):
-        return f"{name} is {value}, {_AS_INVENTORY}", _ELSEWHERE
+        return Finding(_INVALID, f"{name} is {value}, {_AS_INVENTORY}", _ELSEWHERE)
     return None
 
 

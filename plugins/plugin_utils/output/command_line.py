@@ -21,6 +21,7 @@ from ansible.errors import AnsibleError
 from ansible.parsing.dataloader import DataLoader
 from ansible.parsing.splitter import parse_kv
 
+from ...module_utils.playbook_command import PlaybookCommand
 from ...module_utils.printable import limit_to
 from ..ansible_insides import options_of
 from ..inventory.internal_variables import COLLECTION
@@ -28,7 +29,6 @@ from .call_environment import find_variables
 from .public_values import are_public_ssh_options, is_public_variable
 
 NAME = "atlasdb.timelock"
-_PLAYBOOK = re.compile(r"(\w+)\.yml\b(.*)", re.DOTALL)
 _OF_ONE_PLAYBOOK = (
     "timelock_rename_to", "timelock_lost", "timelock_highest_issued", "timelock_rehearse_rolling", "timelock_repair",
     "timelock_release_lock", "timelock_status_file", "timelock_fresh", "timelock_confirmed_down",
@@ -64,7 +64,7 @@ def command_for(do: str) -> str | None:
 
 def to_type(playbook: str, purpose: str) -> list[str]:
     """Two lines: one that begins with the ``purpose``, and the command for ``playbook``."""
-    command, missing = command_for(playbook), options_to_add(context.CLIARGS)
+    command, missing = command_for(playbook), lacking_options()
     return [f"{purpose}, type{f' this, and add {missing}' if command and missing else ''}:", command or playbook]
 
 
@@ -75,15 +75,14 @@ def with_plan_file(do: str) -> str:
     return f"{do} -e {shlex.quote(_assignment(_PLAN_FILE, path))}" if path and do == "migrate.yml" else do
 
 
-def with_options_to_add(lines: list[str]) -> list[str]:
-    """The ``lines``, and one more if they have commands that lack options."""
-    missing = any("ansible-playbook " in line for line in lines) and options_to_add(context.CLIARGS)
-    return [*lines, f"To each command, add {missing}."] if missing else lines
+def lacking_options() -> str:
+    """Return ``options_to_add`` for the present call."""
+    return options_to_add(context.CLIARGS)
 
 
 def noting_options_to_add(document: Mapping[str, object]) -> dict[str, object]:
     """The JSON ``document``, with the options that its commands lack."""
-    return {**document, "options_to_add": options_to_add(context.CLIARGS) or None}
+    return {**document, "options_to_add": lacking_options() or None}
 
 
 def called_playbook() -> str | None:
@@ -118,10 +117,10 @@ def command_as_called(do: str, called: Mapping[str, Any]) -> str | None:
 
     It has that call's options, but for ``options_to_add``. The options in ``do`` must be quoted for a shell already.
     """
-    found = _PLAYBOOK.fullmatch(do)
-    if not found:
+    file, options = PlaybookCommand.parse(do)
+    if not file:
         return None
-    name, options = found.groups()
+    name = file.removesuffix(".yml")
     playbook, (access, tuning) = _playbook(name, called), _options(called)
     words = [_program("ansible-playbook"), *_inventories(called).words, *access.words, playbook]
     words += _extra_variables(called, _OF_ONE_PLAYBOOK + (() if name in _HELD_TO_NO_PLAN else (_PLAN_FILE,))).words

@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from ...module_utils.findings import ACCEPTED
 from ...module_utils.identity import Identity
 from ...module_utils.planning.course import GO_BACK, NEW_LIST, REHEARSE, RENAME, REVERSE, START
-from ...module_utils.planning.facts import ACCEPTED
 from ...module_utils.planning.nodes import HELD
 from ...module_utils.planning.outputs import verdict
 from ...module_utils.planning.service_plan import ServicePlan
@@ -188,7 +188,7 @@ def caption(service: Reported) -> str:
 def accepted(service: Reported) -> list:
     """What was accepted without a proof, and why."""
     reason = service.end["accepted_unproven"]
-    at_the_plan = [note for note in service.plan.notes if note.startswith(ACCEPTED)]
+    at_the_plan = [note.found for note in service.plan.noted if note.kind is ACCEPTED]
     where = _ACCEPTED_AT.get(service.plan.todo, "invalidation")
     return [*at_the_plan, *([f"At the {where}: {reason}"] if reason else [])]
 
@@ -198,7 +198,7 @@ _ACCEPTED_AT = {REVERSE: "restoring of the bound", RENAME: "start on the new nam
 
 def noted(service: Reported) -> list:
     """The plan's other notes on the service."""
-    return [note for note in service.plan.notes if not note.startswith(ACCEPTED)]
+    return [note.found for note in service.plan.noted if note.kind is not ACCEPTED]
 
 
 def facts(service: Reported, way_back: bool) -> list:

@@ -108,8 +108,9 @@ def test_a_named_target_port_is_that_of_the_pod_and_what_does_not_listen_on_loop
                 first_there.sendall(sent)
                 assert received.read(len(sent)) == sent, "a connection outlives the reset of another"
             assert route.hindrance("echo", 80) is None
-            found, do = route.hindrance("echo", 81)
-    assert f"Port 7002 of the pod echo-0 in {inside.namespace} takes no connection" in found and "127.0.0.1" in do
+            obstacle = route.hindrance("echo", 81)
+    assert f"Port 7002 of the pod echo-0 in {inside.namespace} takes no connection" in obstacle.found
+    assert "127.0.0.1" in obstacle.do
 
 
 def test_no_other_user_gets_in_and_a_kubectl_that_hangs_or_dies_is_a_lost_answer(inside, postgres, route, tmp_path):

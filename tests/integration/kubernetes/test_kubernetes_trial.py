@@ -13,9 +13,9 @@ from pathlib import Path
 
 import pytest
 import yaml
+from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import NOTE, REFUSAL, UNCHECKED, Finding
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.trial.places import TRIAL
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.program import Answer
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.client_ssl import FAILS, MAY_FAIL, UNCHECKED
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.on_kubernetes import on_kubernetes
 
 from lab.kubernetes import programs
@@ -61,7 +61,7 @@ def grant(workload, resources: str) -> None:
 
 
 def found(workload, servers, calls=None, may_try=True, check_mode=False, before=lambda _command: None, **ssl):
-    """The weight and the words of each finding of the operator's node_info."""
+    """The kind and the words of each finding of the operator's node_info."""
 
     def kubectl(command, given, seconds):
         before(command)
@@ -77,11 +77,11 @@ def found(workload, servers, calls=None, may_try=True, check_mode=False, before=
         "timelock": {"servers": list(servers), "ssl_json": json.dumps({"trustStorePath": str(TRUST_STORE), **ssl})},
     }  # fmt: skip
     reach = on_kubernetes("node_info", arguments, check_mode, kubectl)["reach"]
-    return [(one["weight"], one["found"]) for one in (*reach["findings"], *reach["servers"].values()) if one]
+    return [(Finding.of(one).kind, one["found"]) for one in (*reach["findings"], *reach["servers"].values()) if one]
 
 
 def has(findings, *expected) -> None:
-    assert [weight for weight, _found in findings] == [weight for weight, _words in expected], findings
+    assert [kind for kind, _found in findings] == [kind for kind, _words in expected], findings
     assert all(words in found for (_weight, found), (_same, words) in zip(findings, expected, strict=True)), findings
 
 
@@ -117,10 +117,10 @@ def test_each_login_finds_what_is_wrong_in_a_restricted_pod_and_leaves_nothing(c
             assert services.look()["cluster"] == before
             has(
                 found(workload, [*urls, "https://127.0.0.1:9"], keyStorePath="/etc/keys/none.p12"),
-                (FAILS, "/etc/keys/none.p12 does not exist"), (FAILS, "from the pod (Connection refused)"),
+                (REFUSAL, "/etc/keys/none.p12 does not exist"), (REFUSAL, "from the pod (Connection refused)"),
             )  # fmt: skip
             findings = found(workload, urls, calls, trustStorePath=f"{TRUST_STORE.parent}/other.pem", keyStorePath=KEY)
-            has(findings[-1:], (FAILS, "lacks the authority"))
+            has(findings[-1:], (REFUSAL, "lacks the authority"))
             stale = [] if resources == POD else [(UNCHECKED, "by subPath")]
             has(found(workload, urls, trustStorePath=BY_SUB_PATH), *stale)
 
@@ -155,13 +155,14 @@ def test_a_short_lived_pod_gets_no_traffic_and_what_keeps_it_from_the_truth_only
         cluster.apply(workload.object("v1", "Service", workload.name, spec=eager))
         has(
             found(workload, closed, trustStorePath="/etc/made-at-start.pem"),
-            (MAY_FAIL, "does not exist"), (UNCHECKED, "start may write it"), (UNCHECKED, "lacked the labels"),
-            (MAY_FAIL, "Connection refused"),
+            (NOTE, "does not exist"), (UNCHECKED, "start may write it"), (UNCHECKED, "lacked the labels"),
+            (NOTE, "Connection refused"),
         )  # fmt: skip
         assert [one["metadata"]["uid"] for one in workload.get("pods")["items"]] == [serving["metadata"]["uid"]]
 
         grant(workload, f"{POD} {EPHEMERAL}")
-        has(found(workload, closed, trustStorePath="/etc/made-at-start.pem"), (FAILS, "not exist"), (FAILS, "refused"))
+        without_store = found(workload, closed, trustStorePath="/etc/made-at-start.pem")
+        has(without_store, (REFUSAL, "not exist"), (REFUSAL, "refused"))
 
         grant(workload, POD)
         cluster.apply(workload.object("v1", "ResourceQuota", "full", spec={"hard": {"pods": 1}}))
@@ -184,7 +185,7 @@ def test_an_image_without_a_shell_only_warns_and_a_mounted_object_shows_what_it_
             has(found(workload, urls), (UNCHECKED, f"{TODAY}: the image has no shell"))
         has(
             found(workload, urls, may_try=False, trustStorePath=f"{CONF}/ca.pem"),
-            (FAILS, f"{CONF}/ca.pem does not exist"), (UNCHECKED, "whether the pods reach TimeLock: step 1"),
+            (REFUSAL, f"{CONF}/ca.pem does not exist"), (UNCHECKED, "whether the pods reach TimeLock: step 1"),
         )  # fmt: skip
 
 

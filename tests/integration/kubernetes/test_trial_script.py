@@ -13,6 +13,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import NOTE, REFUSAL, UNCHECKED, Finding
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.trial.greeting import Greeting
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.trial.pod_files import WITHHELD, PodFiles
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.trial.script import (
@@ -22,12 +23,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.trial.
     script,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.as_service import Place
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.client_ssl import (
-    FAILS,
-    MAY_FAIL,
-    UNCHECKED,
-    read_stores,
-)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.client_ssl import read_stores
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.reach import reach
 from cryptography import x509
 
@@ -54,7 +50,8 @@ def of_a_pod(settings, *urls):
 def of_a_host(settings, *urls):
     told = reach(Place(None, None, None), list(urls), settings, True)
     return [
-        one and (one["weight"], one["code"], one["found"]) for one in (*told["findings"], *told["servers"].values())
+        one and (Finding.of(one).kind, one["code"], one["found"])
+        for one in (*told["findings"], *told["servers"].values())
     ]
 
 
@@ -70,7 +67,7 @@ def test_one_round_of_the_handshake_shows_what_a_host_finds_of_each_certificate(
 
     found = of_a_pod(settings, *urls)
 
-    assert [one and one.weight for one in found] == [None, FAILS, FAILS, FAILS]
+    assert [one and one.kind for one in found] == [None, REFUSAL, REFUSAL, REFUSAL]
     assert [one and one[:3] for one in found] == of_a_host(settings, *urls)
 
 
@@ -81,7 +78,7 @@ def test_a_server_that_asks_for_a_client_certificate_is_noticed(authority, serve
     trust = {"trustStorePath": authority.path}
     keys = {"keyStorePath": str(tmp_path / "key.p12"), "keyStorePassword": STORE_PASSWORD}
 
-    assert [one.weight for one in of_a_pod(trust, url)] == [MAY_FAIL]
+    assert [one.kind for one in of_a_pod(trust, url)] == [NOTE]
     assert [one.found for one in of_a_pod(trust | keys, url)] == [
         "whether the server takes the certificate in the key store"
     ]
@@ -130,7 +127,7 @@ def test_a_closed_port_fails_and_a_missing_tool_does_not(authority, tmp_path):
         closed.bind(("127.0.0.1", 0))
         url = f"https://127.0.0.1:{closed.getsockname()[1]}"
         (found,) = of_a_pod({"trustStorePath": authority.path}, url)
-        assert (found.weight, found.found) == (FAILS, "no connection from the pod (Connection refused)")
+        assert (found.kind, found.found) == (REFUSAL, "no connection from the pod (Connection refused)")
 
         tools = tmp_path / "bin"
         tools.mkdir()
@@ -140,4 +137,4 @@ def test_a_closed_port_fails_and_a_missing_tool_does_not(authority, tmp_path):
         printed = run({authority.path: CERTIFICATES}, [url], str(tools))
         assert (printed.lacks, printed.attempts, list(printed.entries)) == ("bash or nc", {}, [authority.path])
         (tools / "nc").symlink_to(shutil.which("ls"))
-        assert run({}, [url], str(tools)).attempts[url].finding(None).weight == UNCHECKED
+        assert run({}, [url], str(tools)).attempts[url].finding(None).kind == UNCHECKED

@@ -15,13 +15,9 @@ import subprocess
 from urllib.parse import urlsplit
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import NOTE, REFUSAL, UNCHECKED
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.as_service import Place
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.client_ssl import (
-    FAILS,
-    MAY_FAIL,
-    UNCHECKED,
-    read_stores,
-)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.client_ssl import read_stores
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.store_files import OnDisk
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.client import TimeLock
@@ -58,11 +54,11 @@ def compare(library, tmp_path, monkeypatch):
     def verdict(settings):
         ours = read_stores({"trustStorePath": str(tmp_path / "none.pem"), **settings}, OnDisk(Place(None, None, None)))
         java = library(settings)
-        weights = {finding.weight for finding in ours.findings}
-        warned = [one for one in ours.findings if one.weight == MAY_FAIL]
-        if FAILS in weights or any(words in one.found for one in warned for words in OF_ANOTHER_RELEASE):
+        kinds = {finding.kind for finding in ours.findings}
+        warned = [one for one in ours.findings if one.kind == NOTE]
+        if REFUSAL in kinds or any(words in one.found for one in warned for words in OF_ANOTHER_RELEASE):
             return "refused" if java.error else f"Java loads it: {ours.findings[0].found.replace(str(tmp_path), '')}"
-        if UNCHECKED in weights:
+        if UNCHECKED in kinds:
             return UNCHECKED
         if java.error:
             return f"Java refuses it: {java.error[:200]}"
@@ -126,8 +122,8 @@ def test_a_folder_is_loaded_or_refused_as_by_the_client(samples, library, tmp_pa
             (folder / name).write_bytes(other.encode() if is_other else content)
         settings = {"trustStorePath": samples[0].written(tmp_path)["trustStorePath"]}
         settings |= {f"{store}Path": str(folder), f"{store}Type": kind}
-        weights = [finding.weight for finding in read_stores(settings, OnDisk(Place(None, None, None))).findings]
-        assert weights == ([FAILS] if library(settings).error else []), layout
+        kinds = [finding.kind for finding in read_stores(settings, OnDisk(Place(None, None, None))).findings]
+        assert kinds == ([REFUSAL] if library(settings).error else []), layout
 
 
 ROOT, OWN = {"key": CURVE, "more": AUTHORITY}, {"key": CURVE, "more": LEAF}

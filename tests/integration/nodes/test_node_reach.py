@@ -14,14 +14,9 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import NOTE, REFUSAL, UNCHECKED, Finding
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.as_service import Place
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls import reach
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.client_ssl import (
-    FAILS,
-    MAY_FAIL,
-    UNCHECKED,
-    Finding,
-)
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import rsa
 
@@ -74,11 +69,11 @@ def found(settings, *urls, place=None, connect=True):
     """All findings, those of the stores first."""
     told = reach.reach(place or Place(None, None, None), list(urls), settings, connect)
     assert STORE_PASSWORD not in repr(told) and "PRIVATE KEY" not in repr(told)
-    return [Finding(**one) for one in (*told["findings"], *told["servers"].values()) if one]
+    return [Finding.of(one) for one in (*told["findings"], *told["servers"].values()) if one]
 
 
-def only(weight, words, findings):
-    assert [one.weight for one in findings] == [weight] and words in findings[0].found, findings
+def only(kind, words, findings):
+    assert [one.kind for one in findings] == [kind] and words in findings[0].found, findings
     return findings[0]
 
 
@@ -94,9 +89,9 @@ def test_a_closed_port_and_a_name_that_does_not_resolve_are_sure_failures(made, 
         closed.bind(("127.0.0.1", 0))
         for scheme in ("http", "https"):
             url = f"{scheme}://127.0.0.1:{closed.getsockname()[1]}"
-            assert only(FAILS, "refused", found(made.pem, url)).code == "timelock-unreachable"
+            assert only(REFUSAL, "refused", found(made.pem, url)).code == "timelock-unreachable"
     monkeypatch.setattr(socket, "getaddrinfo", unknown)
-    only(FAILS, "does not resolve", found(made.pem, "https://tl-1.invalid:8421"))
+    only(REFUSAL, "does not resolve", found(made.pem, "https://tl-1.invalid:8421"))
 
 
 def test_servers_that_do_not_answer_are_waited_for_together_and_may_be_merely_slow(made, monkeypatch):
@@ -104,7 +99,7 @@ def test_servers_that_do_not_answer_are_waited_for_together_and_may_be_merely_sl
     monkeypatch.setattr(reach, "_SERVER_SECONDS", 2)
     with socket.create_server(("127.0.0.1", 0)) as one, socket.create_server(("127.0.0.1", 0)) as two:
         findings = found(made.pem, *(f"https://127.0.0.1:{mute.getsockname()[1]}" for mute in (one, two)))
-        assert [finding.weight for finding in findings] == [MAY_FAIL] * 2
+        assert [finding.kind for finding in findings] == [NOTE] * 2
         for mute in (one, two):
             mute.settimeout(120)
             mute.accept()[0].close()
@@ -112,7 +107,7 @@ def test_servers_that_do_not_answer_are_waited_for_together_and_may_be_merely_sl
 
 def test_a_trust_store_without_the_authority_is_a_sure_failure_even_if_the_host_trusts_it(made, serve, monkeypatch):
     monkeypatch.setenv("SSL_CERT_FILE", made.authority.path)
-    finding = only(FAILS, "lacks the authority", found({"trustStorePath": made.other.path}, serve(made.server)))
+    finding = only(REFUSAL, "lacks the authority", found({"trustStorePath": made.other.path}, serve(made.server)))
     assert finding.code == "timelock-tls" and made.other.path in finding.do
 
 
@@ -126,13 +121,13 @@ def test_a_servers_own_certificate_may_stand_for_its_authority_even_after_its_en
     expired = made.authority.issue("expired", lifetime=-DAY)
     url = serve(expired)
     assert found({"trustStorePath": expired[0]}, url) == []
-    only(FAILS, "has expired", found(made.pem, url))
+    only(REFUSAL, "has expired", found(made.pem, url))
 
 
 def test_a_certificate_must_name_the_server(made, serve):
     url = serve(made.authority.issue("elsewhere", alternatives=[x509.DNSName("tl-1.example.com")]))
-    only(FAILS, "is for tl-1.example.com", found(made.pem, url))
-    only(MAY_FAIL, "only in CN", found(made.pem, serve(made.authority.issue("127.0.0.1", alternatives=[]))))
+    only(REFUSAL, "is for tl-1.example.com", found(made.pem, url))
+    only(NOTE, "only in CN", found(made.pem, serve(made.authority.issue("127.0.0.1", alternatives=[]))))
     wild = serve(made.authority.issue("wild", alternatives=[x509.DNSName("Local*")]))
     assert found(made.pem, wild.replace("127.0.0.1", "localhost")) == []
 
@@ -150,9 +145,9 @@ def test_the_printed_line_mends_a_trust_store_that_keytool_makes_by_default(made
     path, url = tmp_path / "it's $(mine).jks", serve(made.server)
     shutil.copyfile(java / "default.jks", path)
     settings = {"trustStorePath": str(path)}
-    finding = only(FAILS, "finds no certificate in it", found(settings, url))
+    finding = only(REFUSAL, "finds no certificate in it", found(settings, url))
     assert found(settings, url.replace("https", "http")) == [], "it matters only at the handshake"
-    only(MAY_FAIL, "finds no certificate in it", found(settings, url, connect=False))
+    only(NOTE, "finds no certificate in it", found(settings, url, connect=False))
     type_keytool_line(finding.do)
     mended = {"trustStorePath": str(tmp_path / "it's $(mine)-plain.jks")}
     assert mended["trustStorePath"] in finding.do and found(mended, url) == [] and tls.trusted(mended)
@@ -161,7 +156,7 @@ def test_the_printed_line_mends_a_trust_store_that_keytool_makes_by_default(made
 def test_the_printed_line_adds_the_authority_to_a_store(made, java, serve, tmp_path):
     settings = {"trustStorePath": shutil.copy(java / "trust.jks", tmp_path)}
     url = serve(made.other.issue("of-the-other"))
-    finding = only(FAILS, "lacks the authority", found(settings, url))
+    finding = only(REFUSAL, "lacks the authority", found(settings, url))
     type_keytool_line(finding.do.replace("AUTHORITY.pem", made.other.path))
     assert found(settings, url) == []
 
@@ -177,8 +172,8 @@ def test_a_store_that_the_client_cannot_load_is_a_sure_failure_even_with_http(ma
         ("words.pem", b"to do\n", "holds no certificate"),
     ):
         (tmp_path / name).write_bytes(content)
-        assert only(FAILS, words, found({"trustStorePath": str(tmp_path / name)})).code == "config-tls-missing"
-    only(FAILS, "is a folder", found({"trustStorePath": str(tmp_path)}))
+        assert only(REFUSAL, words, found({"trustStorePath": str(tmp_path / name)})).code == "config-tls-missing"
+    only(REFUSAL, "is a folder", found({"trustStorePath": str(tmp_path)}))
     with pytest.raises(ConfigurationRefused):
         tls.trusted({"trustStorePath": str(tmp_path / "pem.jks")})
 
@@ -204,13 +199,13 @@ def test_pem_that_only_openssl_would_read_is_refused_with_what_was_done_to_it(ma
     path.write_bytes(content)
     assert found(made.pem | {f"{store}Path": str(path)}) == []
     path.write_bytes((ANY_FILE | TEXT)[edit](content))
-    assert str(path) in only(FAILS, cause, found(made.pem | {f"{store}Path": str(path)})).found
+    assert str(path) in only(REFUSAL, cause, found(made.pem | {f"{store}Path": str(path)})).found
 
 
 def test_an_authority_that_the_client_passes_over_is_not_said_to_be_missing(made, serve, tmp_path):
     path = tmp_path / "trust.pem"
     path.write_bytes(Path(made.other.path).read_bytes() + TEXT["indented"](Path(made.authority.path).read_bytes()))
-    only(FAILS, "where the client passes it over", found({"trustStorePath": str(path)}, serve(made.server)))
+    only(REFUSAL, "where the client passes it over", found({"trustStorePath": str(path)}, serve(made.server)))
 
 
 def test_a_line_break_after_a_store_in_pkcs12_does_no_harm(made, java, serve, tmp_path):
@@ -224,7 +219,7 @@ def test_a_line_break_after_a_store_in_pkcs12_does_no_harm(made, java, serve, tm
 def test_the_printed_line_mends_a_trust_store_that_openssl_has_exported(made, serve, tmp_path, options):
     openssl(tmp_path, f"pkcs12 -export -nokeys -in {made.authority.path} -out t.p12 -passout pass:secret {options}")
     url = serve(made.server)
-    finding = only(FAILS, "lack Java's trust attribute", found({"trustStorePath": str(tmp_path / "t.p12")}, url))
+    finding = only(REFUSAL, "lack Java's trust attribute", found({"trustStorePath": str(tmp_path / "t.p12")}, url))
     openssl(tmp_path, f"{finding.do.rpartition(': openssl ')[2]} -passin pass:secret")
     assert f"to {tmp_path}/t.pem," in finding.do and found({"trustStorePath": str(tmp_path / "t.pem")}, url) == []
 
@@ -238,13 +233,13 @@ def test_every_file_of_a_folder_counts_unless_it_is_hidden(made, serve, tmp_path
     folder = {"trustStorePath": str(certs), "trustStoreType": "PEM"}
     assert found(folder, url) == found({"trustStorePath": str(tmp_path), "trustStoreType": "PUPPET"}, url) == []
     (certs / "README").write_text("not hidden")
-    only(FAILS, "README holds no certificate", found(folder, url))
+    only(REFUSAL, "README holds no certificate", found(folder, url))
 
 
 def test_a_relative_path_is_the_services_own_and_a_placeholder_is_not_checked(made, serve, tmp_path):
     settings, url = {"trustStorePath": "authority.pem"}, serve(made.server)
     assert found(settings, url, place=Place(None, None, str(made.folder))) == []
-    only(FAILS, f"{tmp_path}/authority.pem does not exist", found(settings, place=Place(None, None, str(tmp_path))))
+    only(REFUSAL, f"{tmp_path}/authority.pem does not exist", found(settings, place=Place(None, None, str(tmp_path))))
     only(UNCHECKED, "in which folder", found(settings, url))
     encrypted = made.pem | {"keyStorePath": "/key.jks", "keyStorePassword": "${enc:c2VjcmV0}"}
     only(UNCHECKED, "its keyStorePassword", found(encrypted, serve(made.server, clients=made.authority)))
@@ -255,9 +250,9 @@ def test_a_key_store_is_opened_with_its_password_and_shows_the_key_that_the_serv
     url = serve(made.server, clients=made.authority)
     settings = made.pem | {"keyStorePath": str(java / name), "keyStorePassword": STORE_PASSWORD}
     assert found(settings, url) == found(settings | {"keyStoreKeyAlias": "OURS"}, url) == []
-    only(FAILS, "rejects the certificate", found(settings | {"keyStoreKeyAlias": "strange"}, url))
-    only(FAILS, "has no key theirs", found(settings | {"keyStoreKeyAlias": "theirs"}, url))
-    only(FAILS, "is not the password", found(settings | {"keyStorePassword": f"{STORE_PASSWORD}!"}, url))
+    only(REFUSAL, "rejects the certificate", found(settings | {"keyStoreKeyAlias": "strange"}, url))
+    only(REFUSAL, "has no key theirs", found(settings | {"keyStoreKeyAlias": "theirs"}, url))
+    only(REFUSAL, "is not the password", found(settings | {"keyStorePassword": f"{STORE_PASSWORD}!"}, url))
 
 
 def test_the_labs_nodes_open_a_key_store_with_its_password_too(made, java, serve, tmp_path):
@@ -275,7 +270,7 @@ def test_a_key_with_a_password_of_its_own_is_a_sure_failure(made, java, tmp_path
     path = shutil.copy(java / "keys.jks", tmp_path)
     keytool("-keypasswd", "-alias", "ours", "-keystore", path, "-storepass", STORE_PASSWORD, "-new", "another")
     settings = made.pem | {"keyStorePath": path, "keyStorePassword": STORE_PASSWORD}
-    only(FAILS, "the key ours", found(settings))
+    only(REFUSAL, "the key ours", found(settings))
     assert found(settings | {"keyStoreKeyAlias": "strange"}) == []
 
 
@@ -289,17 +284,17 @@ def test_the_key_store_of_java_8_is_opened_and_without_openssl_only_its_password
     assert found(settings, url) == []
     monkeypatch.setenv("PATH", str(tmp_path))
     only(UNCHECKED, "no openssl", found(settings, url))
-    only(FAILS, "is not the password", found(settings | {"keyStorePassword": "another"}, url))
+    only(REFUSAL, "is not the password", found(settings | {"keyStorePassword": "another"}, url))
 
 
 def test_a_server_that_wants_a_client_certificate_gets_one_in_pem_or_is_a_sure_failure(made, serve, tmp_path):
     url, both = serve(made.server, clients=made.authority), tmp_path / "both.pem"
-    only(FAILS, "wants a client certificate", found(made.pem, url))
+    only(REFUSAL, "wants a client certificate", found(made.pem, url))
     both.write_bytes(b"".join(Path(path).read_bytes() for path in made.client))
     settings = made.pem | {"keyStorePath": str(both)}
     assert found(settings, url) == []
-    only(MAY_FAIL, "has a keyStorePassword", found(settings | {"keyStorePassword": STORE_PASSWORD}, url))
-    only(FAILS, "no plain private key", found(made.pem | {"keyStorePath": made.client[0]}, url))
+    only(NOTE, "has a keyStorePassword", found(settings | {"keyStorePassword": STORE_PASSWORD}, url))
+    only(REFUSAL, "no plain private key", found(made.pem | {"keyStorePath": made.client[0]}, url))
     for folder, source in zip(("certs", "private_keys"), made.client, strict=True):
         (tmp_path / folder).mkdir()
         shutil.copyfile(source, tmp_path / folder / "node.pem")
@@ -317,4 +312,4 @@ def test_the_stores_are_read_with_the_rights_of_the_service(made, java, serve):
         settings = {"trustStorePath": "authority.pem", "keyStorePath": "ours.p12", "keyStorePassword": STORE_PASSWORD}
         assert found(settings, url, place=Place(None, user, folder)) == []
         os.chmod(f"{folder}/ours.p12", 0o600)
-        only(FAILS, "runs as the user 12345", found(settings, url, place=Place(None, user, folder)))
+        only(REFUSAL, "runs as the user 12345", found(settings, url, place=Place(None, user, folder)))

@@ -282,7 +282,7 @@ GUARDS = {
         "node/files/config_in_use.py", "if read and (keeper", OWNERSHIP, "if False and (keeper",
     ),
     "the_replication_must_bear_it": Guard(
-        "planning/checks/store_checks.py", "concerned and finding.code and not deferred",
+        "planning/checks/store_checks.py", "concerned and finding.refuses and not deferred",
         f"{PLAN}/checks/test_replication.py",
     ),
     "the_probe_of_the_ports_must_see_the_node": Guard(
@@ -301,7 +301,7 @@ GUARDS = {
         f"{PLAN}/checks/test_workloads.py::test_the_hosts_of_cassandra_must_show_each_pod_and_nobody_else", "True",
     ),
     "a_node_must_get_through_to_timelock": Guard(
-        "planning/checks/reach_checks.py", "if finding.weight == FAILS:", f"{PLAN}/checks/test_reach_checks.py",
+        "planning/checks/reach_checks.py", "if finding.refuses:", f"{PLAN}/checks/test_reach_checks.py",
         "if False:",
     ),
     "the_plan_makes_no_namespace": Guard(

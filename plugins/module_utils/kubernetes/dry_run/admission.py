@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
-from ...look import Objection, objection_of
+from ...findings import DRY_RUN, NOTE, Finding, FindingData
 from ...refusal import Refusal
 from ..kubectl import Write
 from ..workload import Workload
@@ -21,7 +21,7 @@ _OVERTAKEN = "config-changed"
 """The code for an object that has come, changed or gone since it was read. That says nothing of the cluster's rules."""
 
 
-def check_admission(workload: Workload, change: Change) -> list[Objection]:
+def check_admission(workload: Workload, change: Change) -> list[FindingData]:
     """Return what server-side dry runs find against the ``change``. They store nothing.
 
     A workload without a ready pod is not asked about: a refusal would only keep it down.
@@ -32,16 +32,13 @@ def check_admission(workload: Workload, change: Change) -> list[Objection]:
         writes = record_writes(workload, change)
     except Refusal as refusal:
         found = f"The cluster was not asked whether it accepts the run's writes: {refusal.found}"
-        of_writes = [objection_of(Refusal(refusal.code, found, refusal.do), is_grave=False)]
+        of_writes = [refusal.copy_with(found=found, kind=NOTE)]
     else:
         of_writes = list(_check_writes(workload, writes))
-    objections = [*of_writes, *check_next_pod(workload)]
-    for objection in objections:
-        objection["is_of_dry_run"] = True
-    return objections
+    return [finding.copy_with(concerns=DRY_RUN).as_objection() for finding in (*of_writes, *check_next_pod(workload))]
 
 
-def _check_writes(workload: Workload, writes: Sequence[Write]) -> Iterator[Objection]:
+def _check_writes(workload: Workload, writes: Sequence[Write]) -> Iterator[Finding]:
     """Object to the first write to each object that the cluster rejects."""
     with ThreadPoolExecutor(_CALLS_AT_ONCE) as pool:
         rejections = list(pool.map(workload.kubectl.dry_run, writes))
@@ -50,4 +47,4 @@ def _check_writes(workload: Workload, writes: Sequence[Write]) -> Iterator[Objec
         if rejection and rejection.refusal.code != _OVERTAKEN and named.isdisjoint(write.names):
             named.update(write.names)
             found = f"The cluster rejects a write of the run or its rollback. In a dry run, {rejection.refusal.found}"
-            yield objection_of(Refusal(rejection.refusal.code, found, rejection.refusal.do), is_grave=True)
+            yield rejection.refusal.copy_with(found=found)

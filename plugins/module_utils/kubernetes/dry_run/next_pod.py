@@ -12,7 +12,7 @@ import string
 from collections.abc import Iterator
 from decimal import Decimal
 
-from ...look import Objection, objection_of
+from ...findings import NOTE, Finding
 from ...refusal import Refusal
 from ..kubectl import Object, Write, name_of
 from ..workload import Workload
@@ -31,19 +31,19 @@ _ADMIT_IT = (
 )
 
 
-def check_next_pod(workload: Workload) -> Iterator[Objection]:
+def check_next_pod(workload: Workload) -> Iterator[Finding]:
     """Object if the cluster rejects a pod of the workload's template, and warn if the login may not ask."""
     namespace = workload.found["metadata"]["namespace"]
     (may_create,) = workload.kubectl.may([{"verb": "create", "resource": "pods", "namespace": namespace}])
     if obstacle := _try_new_pod(workload) if may_create else _try_pod_security(workload):
         found = f"The pods of {workload.name} would not come back after the stop. {obstacle}"
-        yield objection_of(Refusal("workload-denied", found, _ADMIT_IT), is_grave=True)
+        yield Refusal("workload-denied", found, _ADMIT_IT)
     elif not may_create:
         found = (
             "The login may not create pods, so the cluster was not asked whether a quota or an admission rule keeps"
             f" the pods of {workload.name} from coming back."
         )
-        yield objection_of(Refusal("workload-denied", found, "Give it that right for a dry run."), is_grave=False)
+        yield Finding("workload-denied", found, "Give it that right for a dry run.", NOTE)
 
 
 def _try_new_pod(workload: Workload) -> str | None:

@@ -16,8 +16,9 @@ from collections.abc import Iterator
 from typing import Any
 from urllib.parse import urlsplit
 
+from ...findings import NOTE, UNCHECKED, Finding
 from ...node.processes.health import port_of
-from ...node.tls.client_ssl import MAY_FAIL, UNCHECKED, ClientSsl, Finding, Trust
+from ...node.tls.client_ssl import ClientSsl, Trust
 from ...node.tls.reach import TLS_CODE, client_context, failed_handshake, ping, unknown_authority, wrong_certificate
 from ...tls.context import NO_AUTHORITY
 
@@ -61,7 +62,7 @@ class Greeting:
             raise ConnectionError("the server's answer is cut short" if answer else "the server has not answered")
         messages = [record[_HEADER] for record in reply if record[0] == _HANDSHAKE]
         if messages[:1] == [_CLIENT_HELLO]:
-            return Finding(UNCHECKED, TLS_CODE, "its certificate, which it shows only in a second round")
+            return Finding(TLS_CODE, "its certificate, which it shows only in a second round", kind=UNCHECKED)
         certificate = self._certificate()
         wrong = wrong_certificate(certificate.get_info(), self._server, _encoded(certificate) in trust.certificates)
         # In TLS 1.3 a client that is not asked for a certificate has only one thing left to say.
@@ -70,8 +71,8 @@ class Greeting:
             return wrong
         if keys == []:
             do = "If TimeLock needs one, name a key store that it trusts in timelock_client_ssl."
-            return Finding(MAY_FAIL, TLS_CODE, "the server asks for a client certificate, and the client has none", do)
-        return Finding(UNCHECKED, TLS_CODE, "whether the server takes the certificate in the key store")
+            return Finding(TLS_CODE, "the server asks for a client certificate, and the client has none", do, NOTE)
+        return Finding(TLS_CODE, "whether the server takes the certificate in the key store", kind=UNCHECKED)
 
     def _reply_to(self, record: bytes) -> bytes:
         self._received.write(record)

@@ -13,8 +13,9 @@ import time
 from abc import ABC, abstractmethod
 from collections.abc import Collection
 
+from ...findings import NO_PROGRAM
 from ...refusal import Refusal
-from ..kubectl import Object
+from ..kubectl import PROGRAM_NOT_FOUND, Object
 from ..mounts import volume_of
 from ..pods import Pod
 from ..workload import Workload
@@ -26,7 +27,6 @@ TRIAL = "atlasdb.timelock/trial"
 _SECONDS = 120
 _POLL_SECONDS = 0.5
 _ON_ITS_WAY = (None, "ContainerCreating", "PodInitializing")
-_NO_SHELL = re.compile(r"exec: .*(executable file not found|no such file)")
 _CLAIM, _ALSO_UNREADY = "persistentVolumeClaim", "publishNotReadyAddresses"
 _WHOLE_LOG = ("--tail=-1", "--limit-bytes=0")
 
@@ -79,7 +79,7 @@ class Place(ABC):
         while time.monotonic() < deadline:
             status = self._kubectl.get([pod]).get(pod, {"status": {"phase": "Failed"}}).get("status", {})
             state: Object = next((one["state"] for one in status.get(statuses, []) if one["name"] == self._name), {})
-            if _NO_SHELL.search(str(state)):
+            if PROGRAM_NOT_FOUND.search(str(state)):
                 raise NoShell
             if "terminated" in state:
                 return self._kubectl.log(pod, self._name, *_WHOLE_LOG)
@@ -112,7 +112,7 @@ class ServingContainer(Place):
         try:
             return self._kubectl.execute(self._pod.name, self._container["name"], ["sh", "-c", script], _SECONDS)
         except Refusal as refusal:
-            raise (NoShell() if _NO_SHELL.search(refusal.found) else refusal) from None
+            raise (NoShell() if refusal.concerns == NO_PROGRAM else refusal) from None
 
 
 class ShortLivedPod(Place):

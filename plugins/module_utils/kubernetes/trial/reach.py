@@ -12,9 +12,10 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ...findings import NOTE, UNCHECKED, Finding
 from ...look import Reach
 from ...node.processes.java import DETOUR
-from ...node.tls.client_ssl import MAY_FAIL, STORE_CODE, UNCHECKED, Finding, read_stores
+from ...node.tls.client_ssl import STORE_CODE, read_stores
 from ...node.tls.reach import ROUTE_CODE
 from ...refusal import Refusal
 from ..environment import environment_of, words_of
@@ -122,17 +123,17 @@ class _Seen:
         doubts = [f"what a new pod finds in its stores: {doubt}" for doubt in self._doubts.values() if doubt]
         findings = [_unsure(one) if doubts else one for one in read.findings]
         if read.trust and read.trust.hides and not self._attempts:
-            findings.append(Finding(MAY_FAIL, STORE_CODE, read.trust.lacks, read.trust.do))
+            findings.append(Finding(STORE_CODE, read.trust.lacks, read.trust.do, NOTE))
         servers = {}
         for url, attempt in self._attempts.items():
             found = attempt.finding(read)
             is_unsure = found and (self._route_doubt if found.code == ROUTE_CODE else doubts)
-            servers[url] = (_unsure(found) if is_unsure else found).as_data() if found else None
+            servers[url] = (_unsure(found) if is_unsure else found).as_reach() if found else None
         doubts += [f"the service's own route to TimeLock: {self._route_doubt}"] if self._route_doubt else []
-        findings += [Finding(UNCHECKED, STORE_CODE, one) for one in (*([unseen] if unknown else []), *doubts)]
-        told = [one.as_data() for one in dict.fromkeys(findings)]
+        findings += [Finding(STORE_CODE, one, kind=UNCHECKED) for one in (*([unseen] if unknown else []), *doubts)]
+        told = [one.as_reach() for one in dict.fromkeys(findings)]
         return {"findings": told, "servers": servers, "detours": sorted(self.detours)}
 
 
 def _unsure(finding: Finding) -> Finding:
-    return finding._replace(weight=MAY_FAIL, sure_since="") if finding.weight != UNCHECKED else finding
+    return finding.copy_with(kind=NOTE, sure_since="") if finding.kind != UNCHECKED else finding

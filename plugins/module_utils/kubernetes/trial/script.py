@@ -11,8 +11,9 @@ import shlex
 from collections.abc import Mapping
 from typing import NamedTuple
 
+from ...findings import UNCHECKED, Finding
 from ...node.processes.java import DETOUR
-from ...node.tls.client_ssl import FAILS, UNCHECKED, ClientSsl, Finding
+from ...node.tls.client_ssl import ClientSsl
 from ...node.tls.reach import ROUTE_CODE
 from .greeting import FAREWELL, Greeting
 from .pod_files import LARGEST, Entry, Tree
@@ -120,8 +121,8 @@ class Attempt(NamedTuple):
         elif not words and self.status in (_TIMED_OUT if self.tool == "bash" else (1,)):
             found = f"no connection from the pod within {SERVER_SECONDS} s"
         else:
-            return Finding(UNCHECKED, ROUTE_CODE, f"the route, since the pod's {self.tool} cannot try it")
-        return Finding(FAILS, ROUTE_CODE, found, _OPEN_THE_ROUTE)
+            return Finding(ROUTE_CODE, f"the route, since the pod's {self.tool} cannot try it", kind=UNCHECKED)
+        return Finding(ROUTE_CODE, found, _OPEN_THE_ROUTE)
 
 
 class Printed(NamedTuple):

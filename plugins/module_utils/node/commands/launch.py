@@ -14,7 +14,8 @@ import shlex
 import shutil
 from typing import NamedTuple
 
-from ...look import AfterStop, Remedy, User
+from ...findings import Finding, FindingData
+from ...look import AfterStop, User
 from ..files import disk
 from ..node import Node
 from ..processes.probe import Look
@@ -158,18 +159,19 @@ def predict_stop(node: Node, probe: Look) -> AfterStop:
     return {**found, "why_not_startable": why_not, "not_carried": _not_carried(node, probe)}
 
 
-def _why_not(node: Node) -> Remedy | None:
+def _why_not(node: Node) -> FindingData | None:
     """Set if the service would end with the login that starts it."""
     if node.manager.start_ends or logind.can_leave_login() or not logind.ends_at_logout(os.getpid()):
         return None
     if _DELEGATES.search(_scripts(node.manager.start)):
         return None
     user = logind.user_name(os.geteuid())
-    return {
-        "found": f"{node.service.name} would end when Ansible logs out: logind has KillUserProcesses, and {user} has no"
-        " systemd of its own to start it in.",
-        "do": f"Let Ansible become root, or run on the node: loginctl enable-linger {shlex.quote(user)}.",
-    }
+    found = (
+        f"{node.service.name} would end when Ansible logs out: logind has KillUserProcesses, and {user} has no"
+        " systemd of its own to start it in."
+    )
+    do = f"Let Ansible become root, or run on the node: loginctl enable-linger {shlex.quote(user)}."
+    return Finding("probe-blind", found, do).as_advice()
 
 
 def _not_carried(node: Node, probe: Look) -> list[str]:

@@ -17,7 +17,7 @@ from ...printable import printable
 from ...refusal import Refusal
 from ..commands import kept_environment
 from ..files import disk, plain_file
-from ..managers.interface import OUT_OF_MEMORY
+from ..managers.interface import OUT_OF_MEMORY, Ending
 from ..node import Node
 from ..processes.probe import Look
 from . import kinds
@@ -71,7 +71,8 @@ class Cause:
         left = kept_environment.recall(node)
         self._environments: list[Mapping[str, str]] = [os.environ, left.setting.environment if left else {}]
         self._seen: set[int] = set()
-        self._ended = self._ended_before = ""
+        self._ended: Ending | None = None
+        self._ended_before: Ending | None = None
 
     def leave_out(self, look: Look) -> None:
         """Before a start: the manager goes on telling how the process before it ended, until there is a new one."""
@@ -85,8 +86,8 @@ class Cause:
             with contextlib.suppress(Refusal):  # this login may not see it
                 self._environments.append(self._node.processes.environment(pid))
         if look.running or look.state.coming:
-            self._ended_before = ""
-        if look.state.ended not in ("", self._ended_before):
+            self._ended_before = None
+        if look.state.ended not in (None, self._ended_before):
             self._ended = look.state.ended
 
     def tell(self, probe: Look, printed: str = "", status: int | None = None, began: float = 0.0) -> Explanation:
@@ -113,9 +114,9 @@ class Cause:
             reason = Reason(kinds.ENDED, f"its start command ended with exit status {status}")
         if full := self._full_disk(probe):
             reason, evidence = Reason(kinds.DISK_FULL, full), [f"On the node, {full}.", *evidence]
-        return Explanation(reason, " ".join(evidence), ended, lacks_cause)
+        return Explanation(reason, " ".join(evidence), ended.words if ended else "", lacks_cause)
 
-    def _how_it_ended(self, probe: Look, began: float) -> str:
+    def _how_it_ended(self, probe: Look, began: float) -> Ending | None:
         gone = self._seen - set(probe.pids)
         for path in () if probe.running else probe.state.pid_files:
             with contextlib.suppress(ValueError):  # it names no process
@@ -164,16 +165,16 @@ def find_logged_cause(
     return reason._replace(kind=kinds.ENDED) if reason.kind == kinds.LOGGED_ERROR and not last.level else reason
 
 
-def weigh_end(logged: Reason | None, ended: str) -> Reason | None:
+def weigh_end(logged: Reason | None, ended: Ending | None) -> Reason | None:
     """Return the cause, given the ``logged`` one and how the last process ``ended``, if that is known.
 
     An error explains an exit status or a manager's signal. It does not explain a kill for lack of memory.
     """
-    if ended == OUT_OF_MEMORY:
-        return Reason(kinds.OUT_OF_MEMORY, f"its last process {ended}")
+    if ended and ended.is_out_of_memory:
+        return Reason(kinds.OUT_OF_MEMORY, f"its last process {ended.words}")
     if not ended or (logged and logged.kind != kinds.ENDED):
         return logged
-    return Reason(kinds.ENDED, f"its last process {ended}" + (f": {logged.line}" if logged else ""))
+    return Reason(kinds.ENDED, f"its last process {ended.words}" + (f": {logged.line}" if logged else ""))
 
 
 def _excerpt(log: list[Entry], secrets: set[str]) -> str:

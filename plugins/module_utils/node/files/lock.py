@@ -74,7 +74,7 @@ def node_lock(beside: Beside, call: Call, result: dict) -> Iterator[bool]:
             yield "succeeded" in earlier
             end = {"succeeded": True}
         except Refusal as refusal:
-            cause = [refusal.kind, refusal.cause] if isinstance(refusal, FailedStart) else None
+            cause = [refusal.cause_kind, refusal.cause] if isinstance(refusal, FailedStart) else None
             end = {"refusal": [refusal.code, refusal.found, refusal.do], "failed_start": cause}
             raise
         finally:

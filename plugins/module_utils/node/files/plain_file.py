@@ -11,8 +11,8 @@ import fcntl
 import os
 import shlex
 import stat
-from typing import NamedTuple
 
+from ...findings import Finding
 from ...look import User
 from ...refusal import Refusal
 from ..commands import program
@@ -24,13 +24,7 @@ from .file_view import mounts_of
 _FS_IOC_GETFLAGS = 0x80086601
 _ATTRIBUTES = {0x10: ("immutable", "i"), 0x20: ("append-only", "a")}
 _SPARE_BYTES = 65536
-
-
-class Obstacle(NamedTuple):
-    """What keeps a file from being replaced, as a part of a sentence, and what to ``do`` about it."""
-
-    detail: str
-    do: str
+_NOT_WRITABLE = "config-not-writable"
 
 
 def is_mount(path: str, mountinfo: str = "/proc/self/mountinfo") -> bool:
@@ -53,24 +47,24 @@ def require_plain(path: str) -> None:
         raise Refusal("hold-impossible", f"{path} is a mount point: a file cannot be renamed over it.")
 
 
-def why_not_writable(path: str) -> Obstacle | None:
-    """Why a file of this size could not be put beside ``path`` and renamed over it; None if it could."""
+def why_not_writable(path: str) -> Finding | None:
+    """Why a file of this size could not be put beside ``path`` and renamed over it, as part of a sentence."""
     folder = os.path.dirname(path)
     found = os.stat(path)
     for name in (path, folder):
         for flag, (what, letter) in _ATTRIBUTES.items():
             if _flags(name) & flag:
                 do = f"As root on the node, run: chattr -{letter} {shlex.quote(name)}. Set it again after the run."
-                return Obstacle(f"{name} is {what} (chattr +{letter})", do)
+                return Finding(_NOT_WRITABLE, f"{name} is {what} (chattr +{letter})", do)
     if not os.access(folder, os.W_OK | os.X_OK):
         if os.statvfs(folder).f_flag & os.ST_RDONLY:
-            return Obstacle(f"{folder} is mounted read-only", disk.REMOUNT)
-        return Obstacle(f"{folder} is not writable for this login", disk.BECOME)
+            return Finding(_NOT_WRITABLE, f"{folder} is mounted read-only", disk.REMOUNT)
+        return Finding(_NOT_WRITABLE, f"{folder} is not writable for this login", disk.BECOME)
     if os.geteuid() not in (0, found.st_uid):
         detail = f"{path} belongs to uid {found.st_uid}, and this login cannot make a file that does"
-        return Obstacle(detail, "Let Ansible become root, or the file's owner: set ansible_become.")
+        return Finding(_NOT_WRITABLE, detail, "Let Ansible become root, or the file's owner: set ansible_become.")
     full = why_full(folder, 2 * found.st_size)
-    return Obstacle(full, disk.FREE_SPACE) if full else None
+    return Finding(_NOT_WRITABLE, full, disk.FREE_SPACE) if full else None
 
 
 def why_full(folder: str, needed: int = 0) -> str | None:

@@ -11,14 +11,15 @@ import os
 import re
 from dataclasses import replace
 
-from ...look import AfterStop, ManagerFacts, Remedy, Sight
+from ...findings import Finding
+from ...look import AfterStop, ManagerFacts, Sight
 from ...refusal import Refusal
 from ..processes.procfs import Processes
 from ..service import Service
 from . import command_lines, engine
 from .client import Client
 from .command_lines import Named
-from .interface import LOGGED, Manager, Slip, State
+from .interface import LOGGED, Manager, State, report_slip
 from .systemd import Systemd, unit_of
 
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]*")
@@ -129,23 +130,22 @@ class Container(Manager):
             maker.before_start()
             self.start = maker.start
 
-    def slips(self) -> list[Slip]:
+    def slips(self) -> list[Finding]:
         if self._watcher is None:
             return []
         found = (
             f"Process {self._watcher} of compose ends with the container {self._name}, and whatever runs that process"
             " may then remove or restart the container."
         )
-        return [Slip(found, "If supervisord or a script does, name that as the service's manager.", is_grave=False)]
+        do = "If supervisord or a script does, name that as the service's manager."
+        return [report_slip(found, do, is_grave=False)]
 
     def after_stop(self) -> AfterStop:
         if self._maker or not engine.inspect(self._client, self._name, self._processes).is_removed:
             return super().after_stop()
-        why_not: Remedy = {
-            "found": f"The container {self._name} was made with --rm: once it stops, it is gone.",
-            "do": "Make it without --rm. If a unit or supervisord makes it anew, name that as the service's manager.",
-        }
-        return {**super().after_stop(), "why_not_startable": why_not}
+        found = f"The container {self._name} was made with --rm: once it stops, it is gone."
+        do = "Make it without --rm. If a unit or supervisord makes it anew, name that as the service's manager."
+        return {**super().after_stop(), "why_not_startable": Finding("probe-blind", found, do).as_advice()}
 
     def logs(self, since: float | None) -> dict[str, str]:
         return {LOGGED: engine.logs(self._client, self._name, since)}

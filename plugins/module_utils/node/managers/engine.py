@@ -12,11 +12,12 @@ import re
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
+from ...findings import Finding
 from ...refusal import Refusal
 from ..processes.procfs import Processes
 from .client import Client
 from .command_lines import Named
-from .interface import Slip, State, ended_by
+from .interface import State, ended_by, report_slip
 
 _UP = ("running", "paused", "stopping")
 _OF_COMPOSE = "label=com.docker.compose.project"
@@ -75,7 +76,7 @@ def inspect(client: Client, name: str, processes: Processes) -> Inspected:
     members = _members(name, pid, processes) if active and pid else set()
     words = f"the container {name} is {status}"
     has_ended = status not in (*_UP, "created") and "ExitCode" in found["State"]
-    ended = ended_by(found["State"]["ExitCode"], bool(found["State"].get("OOMKilled"))) if has_ended else ""
+    ended = ended_by(found["State"]["ExitCode"], bool(found["State"].get("OOMKilled"))) if has_ended else None
     state = State(words, members & {pid}, members, active, coming, published=published)
     state = replace(state, restarts=found.get("RestartCount"), ended=ended)
     labels = (found.get("Config") or {}).get("Labels") or {}
@@ -136,20 +137,20 @@ def container_names(named: Named) -> list[str]:
     return [named.name] if named.name else [one.name for one in members(named)]
 
 
-def unclear_manager_note(manager: str, named: Named | None) -> list[Slip]:
+def unclear_manager_note(manager: str, named: Named | None) -> list[Finding]:
     """The slip of naming a ``manager`` whose client does not show which container is the service."""
     if named is None or named.name or os.path.basename(named.engine) != "docker":
         return []
     if named.project is None:
         found = f"{manager} runs a container without a name, whose processes cannot be found."
-        return [Slip(found, "Add --name to its docker run, and restart it.", is_grave=True)]
+        return [report_slip(found, "Add --name to its docker run, and restart it.", is_grave=True)]
     running = [one.name for one in members(named) if one.pid]
     found = f"{manager} runs several containers: {', '.join(running)}."
     do = "Set atlasdb_service_manager: docker, and name the service's container in atlasdb_service_unit."
-    return [Slip(found, do, is_grave=True)] if len(running) > 1 else []
+    return [report_slip(found, do, is_grave=True)] if len(running) > 1 else []
 
 
-def stops_others_note(manager: str, others: set[Member], processes: Processes) -> list[Slip]:
+def stops_others_note(manager: str, others: set[Member], processes: Processes) -> list[Finding]:
     """The slip of a ``manager`` whose stop ends ``others`` too. Without its store a service cannot even be put back."""
     running = sorted(one for one in others if one.pid)
     if not running:
@@ -158,7 +159,7 @@ def stops_others_note(manager: str, others: set[Member], processes: Processes) -
     has_store = any(_STORE.match(" ".join(processes.command_line(pid))) for pid in inside)
     found = f"Stopping {manager} also stops the container {', '.join(one.name for one in running)}"
     do = "Let the unit run and stop the service's container alone, or run compose up -d in a unit of Type=oneshot."
-    return [Slip(found + (", and with that a database." if has_store else "."), do, has_store)]
+    return [report_slip(found + (", and with that a database." if has_store else "."), do, has_store)]
 
 
 def logs(client: Client, name: str, since: float | None) -> str:

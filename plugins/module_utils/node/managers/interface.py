@@ -8,11 +8,22 @@ from __future__ import annotations
 
 import signal
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
+from ...findings import NOTE, REFUSAL, Finding
 from ...look import AfterStop, ManagerFacts, Sight
 
 LOGGED = "Its manager has logged"
-OUT_OF_MEMORY = "was killed by the kernel for lack of memory"
+
+
+class Ending(NamedTuple):
+    """How a process has ended. ``words`` follow its name, as in "was killed by SIGKILL"."""
+
+    words: str
+    is_out_of_memory: bool = False
+
+
+OUT_OF_MEMORY = Ending("was killed by the kernel for lack of memory", is_out_of_memory=True)
 
 
 @dataclass(frozen=True)
@@ -25,7 +36,7 @@ class State:
     with the name of that file; the manager itself vouches for all other pids. ``published``: for a container, the
     port inside it for each port of the host; None for any other service. ``facts``: what ``Manager.recalling`` gets
     once the node is held. ``restarts``: how often the manager has restarted the service by itself; None if it does not
-    count. ``ended``: how the last process ended, as in "was killed by SIGKILL"; empty if the manager does not tell.
+    count. ``ended``: how the last process ended; None if the manager does not tell.
     """
 
     words: str
@@ -38,26 +49,23 @@ class State:
     published: dict[int, int] | None = None
     facts: ManagerFacts = field(default_factory=ManagerFacts)
     restarts: int | None = None
-    ended: str = ""
+    ended: Ending | None = None
 
 
-def ended_by(status: int, is_out_of_memory: bool = False) -> str:
-    """The words for an exit ``status``, which is negative for a signal. A shell or an engine adds 128 to a signal."""
+def ended_by(status: int, is_out_of_memory: bool = False) -> Ending:
+    """Describe an exit ``status``, which is negative for a signal. A shell or an engine adds 128 to a signal."""
     if is_out_of_memory:
         return OUT_OF_MEMORY
     names = {one.value: one.name for one in signal.Signals}
     if status < 0:
-        return f"was killed by {names.get(-status, f'signal {-status}')}"
-    return f"ended with status {status}" + (f", as after {names[status - 128]}" if status - 128 in names else "")
+        return Ending(f"was killed by {names.get(-status, f'signal {-status}')}")
+    like_signal = f", as after {names[status - 128]}" if status - 128 in names else ""
+    return Ending(f"ended with status {status}{like_signal}")
 
 
-@dataclass(frozen=True)
-class Slip:
-    """A likely mistake in the inventory. The plan refuses one that ``is_grave``, and notes any other."""
-
-    found: str
-    do: str
-    is_grave: bool
+def report_slip(found: str, do: str, is_grave: bool) -> Finding:
+    """Return the finding for a likely mistake in the inventory: a refusal if it ``is_grave``, else a note."""
+    return Finding("probe-blind", found, do, REFUSAL if is_grave else NOTE)
 
 
 class Manager:
@@ -97,7 +105,7 @@ class Manager:
         """Predict the consequences of stopping the service."""
         return {"why_not_startable": None, "stops_along": []}
 
-    def slips(self) -> list[Slip]:
+    def slips(self) -> list[Finding]:
         """What looks wrong in the inventory's settings for this manager."""
         return []
 

@@ -9,10 +9,11 @@ from __future__ import annotations
 import os
 import re
 
+from ...findings import Finding
 from ...look import Sight
 from ..processes.procfs import Processes
 from ..service import Service
-from .interface import Manager, Slip, State
+from .interface import Manager, State, report_slip
 from .pid_files import state_of
 
 _QUOTED = re.compile(r"""'[^']*'|"(?:[^"\\]|\\.)*"|\\.""", re.DOTALL)
@@ -35,18 +36,18 @@ class PidCommand(Manager):
     def state(self, remembered: Sight | None) -> State:
         return state_of([self._pid_file], os.path.dirname(self._pid_file), self._processes, remembered)
 
-    def slips(self) -> list[Slip]:
+    def slips(self) -> list[Finding]:
         found = [slip for option, text in self._written.items() for slip in _of_a_shell(option, text)]
         if self.start == self.stop:
             same = "atlasdb_start_command and atlasdb_stop_command are the same."
-            found.append(Slip(same, "Correct one.", is_grave=self.start[-1:] not in _STARTS))
+            found.append(report_slip(same, "Correct one.", is_grave=self.start[-1:] not in _STARTS))
         elif self.start[-1:] == ["stop"] and self.stop[-1:] == ["start"]:
             swapped = "atlasdb_start_command ends with stop, and atlasdb_stop_command with start."
-            found.append(Slip(swapped, "Swap them.", is_grave=True))
+            found.append(report_slip(swapped, "Swap them.", is_grave=True))
         return found
 
 
-def _of_a_shell(option: str, command: str) -> list[Slip]:
+def _of_a_shell(option: str, command: str) -> list[Finding]:
     """The slip of a command that has an operator of a shell outside quotes.
 
     A signal makes up for a stop that fails, and a script ignores what follows its word start. Any other start may fail.
@@ -56,5 +57,5 @@ def _of_a_shell(option: str, command: str) -> list[Slip]:
         if match := _OF_A_SHELL.fullmatch(word):
             found = f"atlasdb_{option} has {''.join(match.groups(''))} in it, and is run without a shell."
             is_grave = option == "start_command" and words[:place][-1:] not in _STARTS
-            return [Slip(found, _WITH_A_SHELL, is_grave)]
+            return [report_slip(found, _WITH_A_SHELL, is_grave)]
     return []

@@ -9,13 +9,14 @@ from __future__ import annotations
 import os
 import re
 
+from ...findings import Finding
 from ...look import Sight
 from ...refusal import Refusal
 from ..processes.procfs import Processes
 from ..service import Service
 from . import command_lines, engine
 from .client import Client
-from .interface import LOGGED, Manager, Slip, State
+from .interface import LOGGED, Manager, State
 
 # "all" and "GROUP:" stand for other programs too.
 _PROGRAM = re.compile(r"(?!all$|-)([^\s:*]+:)?[^\s:*]+")
@@ -64,7 +65,7 @@ class Supervisord(Manager):
         self._container = named if named and named.action == command_lines.RUNS else None
         return engine.state_with_container(state, self._container, self._processes)
 
-    def slips(self) -> list[Slip]:
+    def slips(self) -> list[Finding]:
         return engine.unclear_manager_note(self._name, self._container)
 
     def _is_its_child(self, pid: int) -> bool:

@@ -12,7 +12,8 @@ import re
 import shlex
 from dataclasses import replace
 
-from ...look import AfterStop, ManagerFacts, Remedy, Sight
+from ...findings import Finding
+from ...look import AfterStop, ManagerFacts, Sight
 from ...refusal import Refusal
 from ..commands import logind
 from ..files import disk
@@ -21,7 +22,7 @@ from ..service import Service
 from . import command_lines, engine
 from .client import Client
 from .command_lines import Named
-from .interface import LOGGED, Manager, Slip, State, ended_by
+from .interface import LOGGED, Ending, Manager, State, ended_by, report_slip
 
 UNIT_FOLDER = "/etc/systemd/system"
 _DROP_IN = "atlasdb-timelock-hold.conf"
@@ -168,15 +169,15 @@ class Systemd(Manager):
             return "It is a unit of the system's systemd: leave atlasdb_manager_user out."
         return f"It is a unit of a user's systemd: set atlasdb_manager_user: {users[0]}."
 
-    def slips(self) -> list[Slip]:
+    def slips(self) -> list[Finding]:
         slips = self._of_containers()
         account = self._client.account
         if account is None or os.path.exists(os.path.join(_LINGERING, account.pw_name)):
             return slips
         found = f"The systemd of {account.pw_name} ends with that user's last session, and the service with it."
-        return [*slips, Slip(found, f"Run: loginctl enable-linger {account.pw_name}.", is_grave=False)]
+        return [*slips, report_slip(found, f"Run: loginctl enable-linger {account.pw_name}.", is_grave=False)]
 
-    def _of_containers(self) -> list[Slip]:
+    def _of_containers(self) -> list[Finding]:
         found = self._show()
         named = self._client_of(found) if found.get("ActiveState") == "active" else None
         if named is None:
@@ -190,19 +191,15 @@ class Systemd(Manager):
     def after_stop(self) -> AfterStop:
         # An older systemd omits the properties that it does not know.
         found = self._show(",".join(("LoadState", "CanStart", "Transient", *_STOP_ALONG, *_START_ALONG)))
-        why_not: Remedy | None = None
+        why_not = None
         if found.get("Transient") == "yes":
-            why_not = {
-                "found": f"{self._unit} is transient: once it stops, systemd does not know it any more.",
-                "do": "Give the service a unit file of its own.",
-            }
+            said = f"{self._unit} is transient: once it stops, systemd does not know it any more."
+            why_not = Finding("probe-blind", said, "Give the service a unit file of its own.").as_advice()
         elif found.get("CanStart") == "no":
-            masked = found["LoadState"] == "masked"
+            said = f"systemd would not start {self._unit} again: LoadState={found['LoadState']}, CanStart=no."
             unmask = shlex.join(["systemctl", "unmask", self._unit])
-            why_not = {
-                "found": f"systemd would not start {self._unit} again: LoadState={found['LoadState']}, CanStart=no.",
-                "do": f"Run: {unmask}." if masked else "Correct the unit (systemctl status).",
-            }
+            do = f"Run: {unmask}." if found["LoadState"] == "masked" else "Correct the unit (systemctl status)."
+            why_not = Finding("probe-blind", said, do).as_advice()
         stopped, started = (
             {name for key in keys for name in _listed(found, key)} for keys in (_STOP_ALONG, _START_ALONG)
         )
@@ -293,11 +290,11 @@ def unit_of(pid: int, processes: Processes) -> tuple[str, str] | None:
     return (found[2], logind.user_name(int(found[1])) if found[1] else "") if found else None
 
 
-def _ended(found: dict[str, str]) -> str:
+def _ended(found: dict[str, str]) -> Ending | None:
     """How the main process ended. ExecMainCode is the si_code of waitid(2), and 0 while the next process runs."""
     sign = {"1": 1, "2": -1, "3": -1}.get(found.get("ExecMainCode", ""))
     if sign is None or found["SubState"] == "exited":  # that was a command, which has started the service
-        return ""
+        return None
     return ended_by(sign * int(found["ExecMainStatus"]), found.get("Result") == "oom-kill")
 
 

@@ -14,7 +14,8 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from ...addresses import Endpoints
-from ...look import HealthAnswer, Objection, Pid, PortHolder, Sight, objection_of
+from ...findings import FindingData
+from ...look import HealthAnswer, Pid, PortHolder, Sight
 from ...refusal import Refusal
 from ..files.config_in_use import why_unread
 from ..files.file_view import FileView
@@ -321,11 +322,9 @@ class Probe:
                         return self._health.ask(is_last, was_accepted)
         return self._health.ask(is_last, was_accepted)
 
-    def objections(self, look: Look) -> list[Objection]:
+    def objections(self, look: Look) -> list[FindingData]:
         """What speaks against a stop and a start."""
-        grave = [objection_of(one, True) for one in filter(None, [self.doubt(look)])]
-        slips = self._manager.slips()
-        return grave + [objection_of(Refusal("probe-blind", one.found, one.do), one.is_grave) for one in slips]
+        return [finding.as_objection() for finding in (self.doubt(look), *self._manager.slips()) if finding]
 
     def connected(self, endpoints: Endpoints) -> list[str]:
         """The remote end of each connection to ``endpoints`` in our network namespace, from any process."""

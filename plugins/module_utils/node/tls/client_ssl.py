@@ -18,17 +18,14 @@ import shlex
 import shutil
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from typing import NamedTuple, cast
+from typing import NamedTuple
 
-from ...look import ReachFinding
+from ...findings import NOTE, REFUSAL, UNCHECKED, Finding, FindingKind
 from ...tls.der import Damaged, NotUnderstood
 from ..commands import program
 from . import java_pem
 from .java_stores import Bag, Jks, Pkcs12, binary_store, certificate_in, own_certificate
 from .store_files import StoreFiles, Unseen
-
-FAILS, MAY_FAIL, UNCHECKED = "fails", "may fail", "unchecked"
-"""What a finding means for the client."""
 
 STORE_CODE = "config-tls-missing"
 
@@ -46,22 +43,6 @@ _PLAIN_KEY = (
     " those of its issuers, each once. Or use a key store in PKCS12."
 )
 _EXPORT = "Make it anew by keytool, or by openssl pkcs12 -export with its default ciphers."
-
-
-class Finding(NamedTuple):
-    """``weight`` is FAILS, MAY_FAIL or UNCHECKED. The others are those of a Refusal; ``found`` has no full stop.
-
-    What may fail is sure to fail in a client whose AtlasDB is at least the version ``sure_since``.
-    """
-
-    weight: str
-    code: str
-    found: str
-    do: str = ""
-    sure_since: str = ""
-
-    def as_data(self) -> ReachFinding:
-        return cast("ReachFinding", self._asdict())
 
 
 class Trust(NamedTuple):
@@ -94,9 +75,9 @@ class ClientSsl:
 
 
 class _Unusable(Exception):
-    def __init__(self, weight: str, found: str, do: str = ""):
+    def __init__(self, kind: FindingKind, found: str, do: str = ""):
         super().__init__(found)
-        self.finding = Finding(weight, STORE_CODE, found, do)
+        self.finding = Finding(STORE_CODE, found, do, kind)
 
 
 def read_stores(ssl: dict[str, str], files: StoreFiles) -> ClientSsl:
@@ -133,11 +114,11 @@ class _Store:
         except _Unusable as error:
             self._findings.append(error.finding)
         except Unseen as error:
-            self._findings.append(Finding(UNCHECKED, STORE_CODE, str(error)))
+            self._findings.append(Finding(STORE_CODE, str(error), kind=UNCHECKED))
         except Damaged as error:
-            self._findings.append(Finding(FAILS, STORE_CODE, f"{self._name} {error}", _COPY))
+            self._findings.append(Finding(STORE_CODE, f"{self._name} {error}", _COPY))
         except NotUnderstood:
-            self._findings.append(Finding(UNCHECKED, STORE_CODE, f"{self._name}, whose encoding only Java reads"))
+            self._findings.append(Finding(STORE_CODE, f"{self._name}, whose encoding only Java reads", kind=UNCHECKED))
 
     def _require_known(self) -> None:
         hidden = [self.prefix + key for key, value in self._said.items() if "${" in value]
@@ -152,19 +133,19 @@ class _Store:
         try:
             yield
         except Damaged as error:
-            raise _Unusable(FAILS, f"{path} {error}, so the client cannot load its {self.what}", do) from None
+            raise _Unusable(REFUSAL, f"{path} {error}, so the client cannot load its {self.what}", do) from None
 
     def _binary(self) -> Jks | Pkcs12:
         as_pem = f"If it is PEM, set {self.prefix}Type: PEM in timelock_client_ssl. Else copy it there again."
         if self._seen.is_folder(self._path):
-            raise _Unusable(FAILS, f"{self._name} is a folder, and the client reads it as {self._type}", as_pem)
+            raise _Unusable(REFUSAL, f"{self._name} is a folder, and the client reads it as {self._type}", as_pem)
         content = self._content(self._path)
         store = binary_store(content)
         if store is None and not content:
-            raise _Unusable(FAILS, f"{self._name} is empty", "Copy it there again.")
+            raise _Unusable(REFUSAL, f"{self._name} is empty", "Copy it there again.")
         if store is None:
             found = f"{self._name} is neither JKS nor PKCS12, and the client reads it as {self._type}"
-            raise _Unusable(FAILS, found, as_pem)
+            raise _Unusable(REFUSAL, found, as_pem)
         return store
 
     def _files(self, path: str) -> list[str]:
@@ -181,7 +162,7 @@ class _Store:
         if not self._seen.is_folder(path):
             self._content(path)  # which says so if it is missing, or out of reach
             found = f"{path} is no folder, and the client needs one for its {self.what} of the type PUPPET"
-            raise _Unusable(FAILS, found, f"Correct {self.prefix}Path or {self.prefix}Type in timelock_client_ssl.")
+            raise _Unusable(REFUSAL, found, f"Correct {self.prefix}Path or {self.prefix}Type in timelock_client_ssl.")
         return path
 
     def _content(self, path: str) -> bytes:
@@ -191,7 +172,7 @@ class _Store:
             raise self._unreadable(path, error) from None
         if content is None:
             found = f"{os.path.abspath(path)} does not exist, and the client needs it for its {self.what}"
-            raise _Unusable(FAILS, found, f"Put it there, or correct {self.prefix}Path in timelock_client_ssl.")
+            raise _Unusable(REFUSAL, found, f"Put it there, or correct {self.prefix}Path in timelock_client_ssl.")
         if len(content) == self._seen.largest:
             raise _Unusable(UNCHECKED, f"{path}, which is too large for a {self.what}")
         return content
@@ -200,11 +181,11 @@ class _Store:
         path = os.path.abspath(path)
         if not isinstance(error, PermissionError):
             found = f"{path} is no file that can be read, and the client needs it for its {self.what}"
-            return _Unusable(FAILS, found, f"Move it away, or correct {self.prefix}Path in timelock_client_ssl.")
+            return _Unusable(REFUSAL, found, f"Move it away, or correct {self.prefix}Path in timelock_client_ssl.")
         if self._seen.user is None:
             return _Unusable(UNCHECKED, f"{path}, which Ansible's login cannot read")
         found = f"{path} cannot be read by the service, which runs as the user {self._seen.user}"
-        return _Unusable(FAILS, found, f"Let that user read it: namei -l {shlex.quote(path)} shows the modes.")
+        return _Unusable(REFUSAL, found, f"Let that user read it: namei -l {shlex.quote(path)} shows the modes.")
 
 
 class _TrustStore(_Store):
@@ -278,7 +259,7 @@ class _TrustStore(_Store):
             if binary_store(content) is None:
                 raise
         found = f"{path} is a store of Java, and the client reads it as PEM"
-        raise _Unusable(FAILS, found, "Name it in trustStorePath, with trustStoreType: JKS.")
+        raise _Unusable(REFUSAL, found, "Name it in trustStorePath, with trustStoreType: JKS.")
 
 
 class _KeyStore(_Store):
@@ -296,7 +277,7 @@ class _KeyStore(_Store):
                 path = os.path.abspath(self._path)
                 change = shlex.join(["keytool", "-keypasswd", "-alias", key.alias, "-keystore", path])
                 found = f"the key {key.alias} in {self._name} has another password than the store"
-                raise _Unusable(FAILS, found, f"Give it the store's password {self._seen.where}: {change}")
+                raise _Unusable(REFUSAL, found, f"Give it the store's password {self._seen.where}: {change}")
         return [key.pem for key in chosen if key.pem]
 
     def _is_chosen(self, alias: str) -> bool:
@@ -306,7 +287,7 @@ class _KeyStore(_Store):
         if "KeyAlias" in self._said and not any(map(self._is_chosen, aliases)):
             others = f"but {', '.join(aliases)}" if aliases else "nor any other with a certificate"
             found = f"{self._name} has no key {self._said['KeyAlias'].lower()}, {others}"
-            raise _Unusable(FAILS, found, "Correct keyStoreKeyAlias in timelock_client_ssl.")
+            raise _Unusable(REFUSAL, found, "Correct keyStoreKeyAlias in timelock_client_ssl.")
 
     def _of_binary(self) -> list[_Key]:
         store, password = self._binary(), self._said.get("Password", "")
@@ -325,9 +306,9 @@ class _KeyStore(_Store):
     def _wrong_password(self) -> _Unusable:
         if "Password" not in self._said:
             found = f"{self._name} has no keyStorePassword to open a key with"
-            return _Unusable(FAILS, found, "Add keyStorePassword to timelock_client_ssl, from a vault.")
+            return _Unusable(REFUSAL, found, "Add keyStorePassword to timelock_client_ssl, from a vault.")
         found = f"keyStorePassword is not the password of {self._name}, or that file is damaged"
-        return _Unusable(FAILS, found, "Correct keyStorePassword in timelock_client_ssl.")
+        return _Unusable(REFUSAL, found, "Correct keyStorePassword in timelock_client_ssl.")
 
     def _of_pkcs12(self, store: Pkcs12, password: str) -> list[_Key]:
         """Without a password Java checks no MAC and reads no encrypted certificate, but it tries to open the keys."""
@@ -337,10 +318,10 @@ class _KeyStore(_Store):
             store.require_ciphers_of_java()
         if not re.fullmatch("[ -~]*", password):
             found = f"the password of {self._name} is not ASCII, and Java 17 opens no PKCS12 with such a one"
-            self._findings.append(Finding(MAY_FAIL, STORE_CODE, found, "Give the store a password in ASCII."))
+            self._findings.append(Finding(STORE_CODE, found, "Give the store a password in ASCII.", NOTE))
         if store.has_plain_key and not store.keys:
             found = f"the key in {self._name} is not encrypted, and Java passes over such a key"
-            self._findings.append(Finding(MAY_FAIL, STORE_CODE, found, _EXPORT))
+            self._findings.append(Finding(STORE_CODE, found, _EXPORT, NOTE))
             return []
         if store.keys:
             self._require_alias([key.alias or "" for key in store.keys])
@@ -386,7 +367,7 @@ class _KeyStore(_Store):
             # Until January 2020 the library required one (conjure-java-runtime, pull request 1411).
             found = f"{self._name} is PEM, and has a keyStorePassword, which only clients from before 2020 accept"
             do = "Remove keyStorePassword from timelock_client_ssl."
-            self._findings.append(Finding(MAY_FAIL, STORE_CODE, found, do, sure_since="0.905.0"))
+            self._findings.append(Finding(STORE_CODE, found, do, NOTE, sure_since="0.905.0"))
         return keys
 
     def _pem_key(self, of_key: str, of_chain: str) -> str:

@@ -23,12 +23,13 @@ import threading
 import time
 from urllib.parse import SplitResult, urlsplit
 
+from ...findings import NOTE, UNCHECKED, Finding
 from ...look import Reach
 from ...tls.context import CIPHERS_OF_JAVA, NO_AUTHORITY, NO_CHECK_TIME, PARTIAL_CHAIN, Decoded
 from ..commands.as_service import OutOfReach, Place, run_in
 from ..processes import linux_namespaces
 from ..processes.health import port_of
-from .client_ssl import FAILS, MAY_FAIL, STORE_CODE, UNCHECKED, Finding, Trust, read_stores
+from .client_ssl import STORE_CODE, Trust, read_stores
 from .store_files import OnDisk
 
 ROUTE_CODE, TLS_CODE = "timelock-unreachable", "timelock-tls"
@@ -55,9 +56,9 @@ def reach(place: Place, servers: list[str], settings: dict[str, str], connect: b
         return run_in(place, lambda: _probe(place, servers, settings, connect), _PROBE_SECONDS)
     except OutOfReach as error:
         unchecked = Finding(
-            UNCHECKED, ROUTE_CODE, f"the trust store, the key store and the route to TimeLock, since {error}"
+            ROUTE_CODE, f"the trust store, the key store and the route to TimeLock, since {error}", kind=UNCHECKED
         )
-        return {"findings": [unchecked.as_data()], "servers": {}}
+        return {"findings": [unchecked.as_reach()], "servers": {}}
 
 
 def _probe(place: Place, servers: list[str], settings: dict[str, str], connect: bool) -> Reach:
@@ -68,20 +69,20 @@ def _probe(place: Place, servers: list[str], settings: dict[str, str], connect: 
             client = _Client(trust, read.keys)
         except OSError as error:
             findings.append(
-                Finding(UNCHECKED, STORE_CODE, f"the handshake: OpenSSL says {_describe(error)} of a store")
+                Finding(STORE_CODE, f"the handshake: OpenSSL says {_describe(error)} of a store", kind=UNCHECKED)
             )
         if trust.hides and not connect:
-            findings.append(Finding(MAY_FAIL, STORE_CODE, trust.lacks, trust.do))
+            findings.append(Finding(STORE_CODE, trust.lacks, trust.do, NOTE))
     tried = _all_at_once(servers, client) if connect else {}
     return {
-        "findings": [finding.as_data() for finding in findings],
-        "servers": {url: finding.as_data() if finding else None for url, finding in tried.items()},
+        "findings": [finding.as_reach() for finding in findings],
+        "servers": {url: finding.as_reach() if finding else None for url, finding in tried.items()},
     }
 
 
 def _all_at_once(servers: list[str], client: _Client | None) -> dict[str, Finding | None]:
     """What is wrong with each server. Nothing can interrupt a resolver, so a thread that waits for one is left."""
-    late = Finding(MAY_FAIL, ROUTE_CODE, f"no name or no answer within {_SERVER_SECONDS} s", _OPEN_THE_ROUTE)
+    late = Finding(ROUTE_CODE, f"no name or no answer within {_SERVER_SECONDS} s", _OPEN_THE_ROUTE, NOTE)
     found: dict[str, Finding | None] = dict.fromkeys(servers, late)
 
     def note(url: str) -> None:
@@ -106,7 +107,7 @@ def _try(server: SplitResult, client: _Client | None) -> Finding | None:
             return client.greet(server)
         _connected(server).close()
     except _NoRoute as error:
-        return Finding(FAILS, ROUTE_CODE, str(error), _OPEN_THE_ROUTE)
+        return Finding(ROUTE_CODE, str(error), _OPEN_THE_ROUTE)
     except (OSError, ValueError) as error:
         return failed_handshake(error)
     return None
@@ -114,7 +115,7 @@ def _try(server: SplitResult, client: _Client | None) -> Finding | None:
 
 def failed_handshake(error: Exception) -> Finding:
     do = "Look at the server's log: it may want a client certificate, or another version of TLS."
-    return Finding(MAY_FAIL, TLS_CODE, f"the handshake did not end well ({_describe(error)})", do)
+    return Finding(TLS_CODE, f"the handshake did not end well ({_describe(error)})", do, NOTE)
 
 
 def ping(server: SplitResult) -> bytes:
@@ -165,7 +166,7 @@ class _Client:
             found = f"the server rejects the certificate in the key store ({rejections[0]})"
         else:
             found = f"the server wants a client certificate, and the client has none ({rejections[0]})"
-        return Finding(FAILS, TLS_CODE, found, "Name a key store that TimeLock trusts in timelock_client_ssl.")
+        return Finding(TLS_CODE, found, "Name a key store that TimeLock trusts in timelock_client_ssl.")
 
     def _greet_with(self, key: str, server: SplitResult) -> Finding | None:
         with self._context(key).wrap_socket(_connected(server), server_hostname=server.hostname) as connection:
@@ -193,11 +194,11 @@ class _Client:
 def unknown_authority(certificate: bytes | None, trust: Trust) -> Finding:
     """The client also trusts a list of public authorities. The node's own list will not do: it has private ones."""
     if certificate is None:
-        return Finding(MAY_FAIL, TLS_CODE, f"{trust.lacks}, unless that is a public one", trust.do)
+        return Finding(TLS_CODE, f"{trust.lacks}, unless that is a public one", trust.do, NOTE)
     if _PUBLIC_POLICY.search(certificate):
         found = "its certificate is of a public authority, which only the client's own list of those can vouch for"
-        return Finding(UNCHECKED, TLS_CODE, found)
-    return Finding(FAILS, TLS_CODE, trust.lacks, trust.do)
+        return Finding(TLS_CODE, found, kind=UNCHECKED)
+    return Finding(TLS_CODE, trust.lacks, trust.do)
 
 
 def client_context(trusted: bytes, key: str) -> ssl.SSLContext:
@@ -229,8 +230,8 @@ def _wrong_name(certificate: Decoded, host: str) -> Finding | None:
         return None
     do = "List the server in timelock_server_urls by a name that its certificate has, or give it another certificate."
     if any(_is_for(name, host) for name in common):
-        return Finding(MAY_FAIL, TLS_CODE, "its certificate names it only in CN, which not every client accepts", do)
-    return Finding(FAILS, TLS_CODE, f"its certificate is for {', '.join(names or common) or 'no name'}", do)
+        return Finding(TLS_CODE, "its certificate names it only in CN, which not every client accepts", do, NOTE)
+    return Finding(TLS_CODE, f"its certificate is for {', '.join(names or common) or 'no name'}", do)
 
 
 def _is_for(name: str, host: str) -> bool:
@@ -245,7 +246,7 @@ def _wrong_date(certificate: Decoded) -> Finding | None:
     begins, ends = certificate["notBefore"], certificate["notAfter"]
     do = "Set the node's clock, or give the server another certificate."
     if ssl.cert_time_to_seconds(ends) < time.time():
-        return Finding(FAILS, TLS_CODE, f"its certificate has expired by the node's clock, on {ends}", do)
+        return Finding(TLS_CODE, f"its certificate has expired by the node's clock, on {ends}", do)
     if ssl.cert_time_to_seconds(begins) > time.time():
-        return Finding(MAY_FAIL, TLS_CODE, f"its certificate is not valid until {begins} by the node's clock", do)
+        return Finding(TLS_CODE, f"its certificate is not valid until {begins} by the node's clock", do, NOTE)
     return None

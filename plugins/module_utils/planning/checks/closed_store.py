@@ -9,6 +9,7 @@ Sources of the client's messages: AtlasDB InvalidationRunner.java and CassandraT
 
 from __future__ import annotations
 
+from ...findings import CLOSED_STORE, note
 from ...node.files.switching import SWITCHED
 from ...refusal import Refusal
 from ..course import MIGRATE, MIGRATED, RENAMED, REVERSE, REVERSED, Course
@@ -17,9 +18,6 @@ from ..nodes import HELD
 from ..starts import EMBEDDED
 from .client_migration import AUTOMATED, unsuitable
 from .manual_migration import needed_repair
-
-CLOSED = "its store is closed"
-"""The prefix of the note on such a store."""
 
 _POSTGRES_ERROR = "last_allocated column still exists"
 _CASSANDRA_ERROR = "both backup and active timestamp bounds readable"
@@ -39,7 +37,7 @@ def _was_rolled_back(service: Service) -> bool:
 
     A rehearsal or a failed migration replaces its outcome. The timestamp of TimeLock that it has recorded stays.
     """
-    record, outcome = service.record, service.record.document.get("outcome")
+    record, outcome = service.record, service.record.outcome
     is_embedded = record.left_embedded or (record.began == MIGRATE and outcome not in (MIGRATED, RENAMED))
     return is_embedded and (outcome == REVERSED or "fresh" in record.numbers)
 
@@ -84,10 +82,15 @@ def note_closed(service: Service, _course: Course) -> Findings:
     """Return a note on what a start with a file for TimeLock does after a rollback."""
     if refuses_timelock_starts(service):
         error = _CASSANDRA_ERROR if service.config["shared"]["store"] == "cassandra" else _POSTGRES_ERROR
-        return [f"{CLOSED}: until a run migrates it, a start with a file for TimeLock fails with '{error}'"]
-    if _is_left_closed(service):
-        return [f"{CLOSED}, but AtlasDB before 0.253.2 ignores that: a start with a file for TimeLock corrupts data"]
-    return []
+        found = f"its store is closed: until a run migrates it, a start with a file for TimeLock fails with '{error}'"
+    elif _is_left_closed(service):
+        found = (
+            "its store is closed, but AtlasDB before 0.253.2 ignores that: a start with a file for TimeLock corrupts"
+            " data"
+        )
+    else:
+        return []
+    return [note(found, CLOSED_STORE)]
 
 
 def find_unrecorded_invalidation(service: Service) -> list[Refusal]:

@@ -10,6 +10,7 @@ from collections.abc import Mapping, Sequence
 
 from ...bound import ACTIVE, INVALIDATED
 from ...client_config.reading import LEADER
+from ...findings import Finding, note, note_unchecked
 from ...refusal import Refusal
 from ...timelock.servers import in_common, in_order
 from ..course import MIGRATE, RENAME, REVERSE, Course
@@ -66,15 +67,16 @@ _OF_ONE_SERVICE = (
 )
 
 
-def note_harmless_keys(service: Service, _course: Course) -> list[str]:
+def note_harmless_keys(service: Service, _course: Course) -> list[Finding]:
     """Notes on keys that pass only because atlasdb_config_harmless_keys names them, or that cannot matter."""
     remarks = dict.fromkeys(remark.rstrip(".") for node in service.read for remark in node.config.get("remarks", []))
     found = grouped((key, node.name) for node in service.read for key in node.config.get("harmless_keys", []))
-    return [
+    harmless = [
         f"{key} in the configuration of {', '.join(names)} changes neither store nor namespace, says"
         " atlasdb_config_harmless_keys"
         for key, names in found.items()
-    ] + list(remarks)
+    ]
+    return [note(text) for text in (*harmless, *remarks)]
 
 
 def check_leaders_are_nodes(service: Service, course: Course) -> Findings:
@@ -98,7 +100,7 @@ def check_leaders_are_nodes(service: Service, course: Course) -> Findings:
     return [service.request.unless_accepted(Refusal("inventory-node-missing", found))]
 
 
-_UNCOUNTED = "not checked: whether the inventory has every node. The list in the leader block is a placeholder"
+_UNCOUNTED = note_unchecked("whether the inventory has every node. The list in the leader block is a placeholder")
 
 
 def _leaders(node: Node, course: Course) -> int | None:
@@ -123,7 +125,7 @@ def check_same_timelock(service: Service, _course: Course) -> Findings:
         said = f"The node {node.name} uses {', '.join(in_order(used)) or 'no server'}."
         said += f" The inventory names {', '.join(in_order(named)) or 'none'}."
         if one_cluster and _goes_on(service) and not lost:
-            found.append(f"{said} If the service stays on TimeLock, run server_list.yml when this run has ended")
+            found.append(note(f"{said} If the service stays on TimeLock, run server_list.yml when this run has ended"))
         else:
             do = _ASK_THE_LOST_ONE if lost else _ONE_CLUSTER if one_cluster else None
             found.append(Refusal("config-other-timelock", said, do))

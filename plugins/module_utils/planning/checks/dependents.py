@@ -11,6 +11,7 @@ from urllib.parse import urlsplit
 
 from ...bound import INVALIDATED
 from ...client_config.versions import parse_version
+from ...findings import Finding, note
 from ...refusal import Refusal
 from ..grouping import grouped
 from ..nodes import FleetNode, config_of
@@ -78,14 +79,14 @@ def dependents(edges: list[Dependence], bounds: dict, stores: Stores, forward: b
     return refusals
 
 
-def unseen(left_out: list, version: str) -> str | None:
+def unseen(left_out: list, version: str) -> Finding | None:
     """A note that services ``left_out`` of the play may take timestamps from a client of this ``version``.
 
     Returns None if they cannot.
     """
     if not left_out or parse_version(version) >= NO_ENDPOINTS_SINCE:
         return None
-    return (
+    return note(
         f"services that take timestamps from it were not looked for among those that --limit leaves out"
         f" ({', '.join(left_out)}): see a plan of all services"
     )

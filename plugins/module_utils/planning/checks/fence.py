@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Mapping
 
+from ...findings import Finding, note, note_unchecked
 from ...identity import Identity, same_kvs
 from ...refusal import Refusal
 from ...stores.clients.messages import named_like_nodes
@@ -238,11 +239,11 @@ def _from_the_nodes(service: Service, new: str) -> list:
     return []
 
 
-def _untried(service: Service, new: str) -> list:
+def _untried(service: Service, new: str) -> list[Finding]:
     """Notes on the nodes that could not try the ``new`` login."""
     trials = {node.name: node.facts.get("login_tried") for node in service.nodes}
     return [
-        f"not checked: whether {new} gets in from {name}: {'; '.join(tried['untried'])}"
+        note_unchecked(f"whether {new} gets in from {name}: {'; '.join(tried['untried'])}")
         for name, tried in trials.items()
         if tried and tried["untried"] and not tried["sessions"]
     ]
@@ -272,7 +273,7 @@ def _server_of(identity: Identity):
     return identity.get("system_identifier") or identity.get("started") or tuple(identity.get("host_ids") or ())
 
 
-def _announced(service: Service, look: FenceLook) -> list:
+def _announced(service: Service, look: FenceLook) -> list[Finding]:
     """Notes on what the fence will do, and on the sessions outside the known nodes that it will cut off."""
     if look["new"] is None or look.get("refusal"):
         return []
@@ -282,19 +283,20 @@ def _announced(service: Service, look: FenceLook) -> list:
     if service.store.get("shown"):
         theirs = named_like_nodes(others, service.store["view"]["names"])
         others = [one for one in others if one["application"] and one not in theirs]
-    said = [f"fence: {look['old']} will be shut out, and {look['new']} stand in its place"]
+    said = [note(f"fence: {look['old']} will be shut out, and {look['new']} stand in its place")]
     said += _untried(service, look["new"])
     if (look["state"] or {}).get("replicas") == []:
-        said.append(f"{look['old']} may replicate: a backup or a standby that logs in with it will be shut out too")
+        found = f"{look['old']} may replicate: a backup or a standby that logs in with it will be shut out too"
+        said.append(note(found))
     return said + (
-        [f"the fence will cut off sessions that are of no node: {describe_sessions(others)}"] if others else []
+        [note(f"the fence will cut off sessions that are of no node: {describe_sessions(others)}")] if others else []
     )
 
 
-def _weakened(look: FenceLook, fence: Fence | None) -> list:
+def _weakened(look: FenceLook, fence: Fence | None) -> list[Finding]:
     """A note if the fence has weakened since the handover, or cannot be checked."""
     if fence and look.get("refusal"):
-        return [f"whether its old login {fence['old']} is still shut out is not seen: {look['refusal'].found}"]
+        return [note(f"whether its old login {fence['old']} is still shut out is not seen: {look['refusal'].found}")]
     if not fence or not look.get("state") or look["state"]["shut_out"]:
         return []
-    return [f"its old login {fence['old']}, which the handover shut out, may log in again, or use what it could"]
+    return [note(f"its old login {fence['old']}, which the handover shut out, may log in again, or use what it could")]

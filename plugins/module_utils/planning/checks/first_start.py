@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from ...addresses import split
+from ...findings import Finding, note
 from ...timelock.servers import places
 from ..course import MIGRATE, Course
 from ..facts import Findings, Service
@@ -60,7 +61,9 @@ def nodes_to_restart(service: Service) -> list[str]:
 
 def check_new_files(service: Service, _course: Course) -> Findings:
     """Why a stranded node cannot get its files anew, and a note on those that get other ones."""
-    found: Findings = [node.refusal(one) for node in stranded_nodes(service) for one in node.anew["problems"]]
+    found: Findings = [
+        node.refusal(Finding.of(one)) for node in stranded_nodes(service) for one in node.anew["problems"]
+    ]
     if names := ", ".join(node.name for node in corrected_nodes(service)):
-        found.append(f"{names}: switched to TimeLock and not serving. The run writes what the inventory says now")
+        found.append(note(f"{names}: switched to TimeLock and not serving. The run writes what the inventory says now"))
     return found

@@ -13,6 +13,7 @@ from typing import Dict, List
 
 from ...addresses import unusable_host_names
 from ...client_config.reading import LEADER
+from ...findings import note
 from ...printable import limit_to
 from ...proofs import REASONS, require_reason
 from ...refusal import Refusal
@@ -24,6 +25,8 @@ from ..store_look import Stores
 from .version_checks import check_server_is_safe
 
 Members = Dict[str, List[FleetNode]]
+
+_START_COMMAND, _STOP_COMMAND = "start command", "stop command"
 
 
 def services_of(nodes: list[FleetNode]) -> Members:
@@ -91,7 +94,7 @@ def disputed_nodes(nodes: list[FleetNode], stores: Stores, direction: str) -> di
         ]
         if losers and not _on_record(stores, winner):
             losers.append(winner)
-        notes.setdefault(winner, f"{found}. Ansible takes {winner}")
+        notes.setdefault(winner, note(f"{found}. Ansible takes {winner}"))
         for service in losers:
             refusals.setdefault(service, Refusal("inventory-vars-disagree", f"{found}.", _ONE_NAME))
     return {**notes, **refusals}
@@ -163,7 +166,7 @@ def shared_nodes(services: Members) -> dict:
         if len(found) > 1:
             names = ", ".join(sorted(node for _service, node in found))
             # A command's arguments may hold a secret.
-            shown = value.strip().partition(" ")[0] if what.endswith("command") else value
+            shown = value.strip().partition(" ")[0] if what in (_START_COMMAND, _STOP_COMMAND) else value
             for service in {service for service, _node in found}:
                 refusals[service] = Refusal(
                     "inventory-node-shared", f"The nodes {names} have the same {what} ({shown}) on the host {host}."
@@ -185,8 +188,8 @@ def _means(node: FleetNode) -> dict:
     by_command = node["variables"].get("atlasdb_service_manager") == "command"
     unit = re.sub(r"\.service\Z", "", node["unit"]) + node.get("whose_manager", "")
     means = {
-        "start command": node.get("start_command"),
-        "stop command": "" if posixpath.basename(node["stop_command"].strip()) == "true" else node["stop_command"],
+        _START_COMMAND: node.get("start_command"),
+        _STOP_COMMAND: "" if posixpath.basename(node["stop_command"].strip()) == "true" else node["stop_command"],
         "service manager unit": "" if by_command else unit,
         "pid file": node["pid_file"],
     }

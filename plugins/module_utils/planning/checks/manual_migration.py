@@ -12,7 +12,9 @@ step.
 from __future__ import annotations
 
 from ...bound import ACTIVE
+from ...findings import note
 from ...refusal import Refusal
+from ...stores.interface import MANUAL_BACKUP
 from ..course import RENAME, REVERSE, Course
 from ..facts import Findings, Service
 from ..nodes import TIMELOCK
@@ -67,7 +69,7 @@ def check_manual_migration(service: Service, _course: Course) -> Findings:
     repair = needed_repair(service)
     explained = _explained(service, repair)
     # During a rollback or a rename, repair.yml repairs nothing, and the refusal says what to do instead.
-    found: Findings = [explained] if explained and service.record.began not in (REVERSE, RENAME) else []
+    found: Findings = [note(explained)] if explained and service.record.began not in (REVERSE, RENAME) else []
     anew = repair == REST and not service.record.unfinished
     if anew or (requested_repair(service) == BACKUP and service.store["code"] == MISPLACED):
         found += refuse_unseen_nodes(service, [node.name for node in service.nodes if not node.running])
@@ -99,7 +101,7 @@ def _explained(service: Service, repair: str | None) -> str | None:
             f"invalidated by hand at {store['backup']}, no node is configured for TimeLock, and TimeLock {known}."
             " repair.yml does the rest."
         )
-    manual = [one["number"] for one in store["corroboration"] if "0x7472" in one["source"]]
+    manual = [one["number"] for one in store["corroboration"] if one["source"] == MANUAL_BACKUP]
     if store["state"] == ACTIVE and manual:
         return (
             f"a migration by hand was begun: a backup, {manual[0]}, stands in column 0x7472, and the store is active."

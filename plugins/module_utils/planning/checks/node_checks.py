@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from typing import Callable
 
 from ...bound import ACTIVE
+from ...findings import DRY_RUN, Finding, note
 from ...look import NamedInstead
 from ...node.failed_start.kinds import ADVICE, HEALTH_TIMEOUT
 from ...node.files.hold import GIVE_BACK
@@ -45,7 +46,7 @@ def check_nodes_ready(service: Service, course: Course, sound: bool) -> list[Ref
         beside_the_point = ("config-missing",) * bool(objected) + _OF_A_MIGRATION.get(service.request.direction, ())
         # A node that stays held needs no new file.
         beside_the_point += ("config-invalid",) * (node.name in course.left_out)
-        problems = [one for one in node.facts["problems"] if one["code"] not in beside_the_point]
+        problems = [one for one in node.problems if one.code not in beside_the_point]
         found += [node.refusal(one) for one in problems] + objected
         if node.config:
             found += [] if objected else _unseen(service, node, course, sound)
@@ -58,20 +59,18 @@ def _objected(node: Node, course: Course) -> list[Refusal]:
     """Refusals for what would go wrong when ``node`` is stopped and started."""
     if node.config and node.name not in (*course.stop, *course.in_place) and node.mode != HELD:
         return []
-    grave = [one for one in node.probe.get("objections", []) if one["is_grave"]]
+    grave = [one for one in node.objections if one.refuses]
     # A workload that gets its file back in place is not stopped.
-    return [node.refusal(one) for one in grave if not (one.get("is_of_dry_run") and node.name in course.in_place)]
+    return [node.refusal(one) for one in grave if not (one.concerns == DRY_RUN and node.name in course.in_place)]
 
 
-def note_inventory_slips(nodes: Sequence[Node]) -> list[str]:
+def note_inventory_slips(nodes: Sequence[Node]) -> list[Finding]:
     """Notes on what looks wrong in the inventory of ``nodes``, and may work all the same."""
     objections = [
-        f"{node.name}: {one['found']} {one['do'].rstrip('.')}"
-        for node in nodes
-        for one in node.probe.get("objections", [])
+        note(f"{node.name}: {one.found} {(one.do or '').rstrip('.')}") for node in nodes for one in node.objections
     ]
     return objections + [
-        f"{_runs_with(node, one)}. Correct the inventory, unless each start makes the one file from the other"
+        note(f"{_runs_with(node, one)}. Correct the inventory, unless each start makes the one file from the other")
         for node in nodes
         for one in node.probe.get("named_instead", [])
     ]
@@ -204,23 +203,23 @@ _TAKE_IT_TO_TIMELOCK = (
 )
 
 
-def note_left_out(course: Course) -> list[str]:
+def note_left_out(course: Course) -> list[Finding]:
     """Notes on the nodes that the run will not start."""
     then = "It is not proved gone, so the others are put back" if course.only_back else "The run goes on without it"
-    return [f"{why.found} {then}. {why.do.rstrip('.')}" for why in course.left_out.values()]
+    return [note(f"{why.found} {then}. {why.do.rstrip('.')}") for why in course.left_out.values()]
 
 
-def note_undone_holds(service: Service, _course: Course) -> list[str]:
+def note_undone_holds(service: Service, _course: Course) -> list[Finding]:
     """A note on held nodes that have their original file again. The next run holds them again, and stops them."""
     held = [node for node in service.nodes if node.mode == HELD]
     names = [node.name for node in held if not node.probe["hold_intact"] and node.probe["hold_undone"]]
     if not names:
         return []
     found = f"{', '.join(names)} is held, and has its file of before again: nothing keeps it down. The next run"
-    return [f"{found} holds it again, and stops it if it runs"]
+    return [note(f"{found} holds it again, and stops it if it runs")]
 
 
-def note_held_but_running(service: Service) -> list[str]:
+def note_held_but_running(service: Service) -> list[Finding]:
     """Notes on held nodes whose process has not ended: nothing starts them again once it has."""
     notes = []
     for node in service.nodes:
@@ -230,31 +229,33 @@ def note_held_but_running(service: Service) -> list[str]:
         then = "it is down as soon as that ends, and stays down"
         if node.process.suspended:
             then = f"that is suspended, and ends only after kill -CONT {pids}, or kill -KILL {pids}"
-        notes.append(f"{node.name} is held, and its process {pids} still runs: {then}")
+        notes.append(note(f"{node.name} is held, and its process {pids} still runs: {then}"))
     return notes
 
 
-def note_stopped_along(nodes: Sequence[Node]) -> list[str]:
+def note_stopped_along(nodes: Sequence[Node]) -> list[Finding]:
     """Notes on the other services that stop with these ``nodes``, and stay down."""
     return [
-        f"{unit} stops with the service on {names}, and does not start again by itself: have"
-        " atlasdb_after_start_tasks start it"
+        note(
+            f"{unit} stops with the service on {names}, and does not start again by itself: have"
+            " atlasdb_after_start_tasks start it"
+        )
         for unit, names in _where(nodes, lambda node: node.probe.get("stops_along", []))
     ]
 
 
-def note_lost_settings(nodes: Sequence[Node]) -> list[str]:
+def note_lost_settings(nodes: Sequence[Node]) -> list[Finding]:
     """Notes on what the processes of these ``nodes`` have, and the next ones may lack."""
     return [
-        f"on {names} the service comes back without {what}, unless its start command sees to that"
+        note(f"on {names} the service comes back without {what}, unless its start command sees to that")
         for what, names in _where(nodes, lambda node: node.probe.get("not_carried", []))
     ]
 
 
-def note_unchecked_includes(nodes: Sequence[Node]) -> list[str]:
+def note_unchecked_includes(nodes: Sequence[Node]) -> list[Finding]:
     """Notes on includes in the task files of these ``nodes`` that could not be checked."""
     return [
-        f"{include}, which only the run can name on {names}: whether Ansible can load it was not looked at"
+        note(f"{include}, which only the run can name on {names}: whether Ansible can load it was not looked at")
         for include, names in _where(nodes, lambda node: node.facts.get("unseen_tasks", []))
     ]
 

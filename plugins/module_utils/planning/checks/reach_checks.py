@@ -6,11 +6,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Container, Mapping
 
 from ...client_config.versions import parse_version
-from ...look import ReachFinding
-from ...node.tls.client_ssl import FAILS, MAY_FAIL, UNCHECKED, Finding
+from ...findings import NAMED_NODE, NODE_REACH, NOTE, REFUSAL, UNCHECKED, Finding, FindingData, note, note_unchecked
 from ...node.tls.reach import ROUTE_CODE
 from ...refusal import Refusal
 from ..course import LEFT_ALONE, NOTHING, Course
@@ -18,10 +17,6 @@ from ..facts import Findings, Service
 from ..grouping import grouped
 from ..nodes import Node
 
-NOT_CHECKED = "not checked: "
-"""The prefix of a note that the report repeats among what was not checked."""
-
-_MAY_FAIL = " may not get timestamps: "
 _SAY_SO = "If a proxy or a hook opens the route, say so in timelock_reach_unchecked: it is then not checked."
 
 
@@ -31,38 +26,34 @@ def check_nodes_reach_timelock(service: Service, course: Course) -> Findings:
         return []
     started = [node for node in service.nodes if node.name in course.stop or not node.serves]
     names = grouped((finding, node.name) for node in started for finding in _findings(node, service))
-    return [_told(finding, ", ".join(nodes)) for finding, nodes in names.items()]
+    return [_name_nodes(finding, ", ".join(nodes)) for finding, nodes in names.items()]
 
 
-def is_of_reach(note: str) -> bool:
-    """Whether this check has made the ``note``. A pod tries TimeLock only for the plan of step 1."""
-    return note.startswith(f"{NOT_CHECKED}on ") or _MAY_FAIL in note
-
-
-def _told(finding: Finding, nodes: str) -> Refusal | str:
-    if finding.weight == UNCHECKED:
-        return f"{NOT_CHECKED}on {nodes}, {finding.found}"
-    if finding.weight == FAILS:
+def _name_nodes(finding: Finding, nodes: str) -> Finding:
+    """Return what the plan says of a ``finding`` that these ``nodes`` have in common."""
+    if finding.kind is UNCHECKED:
+        return note_unchecked(f"on {nodes}, {finding.found}", NODE_REACH)
+    if finding.refuses:
         do = f"{finding.do} {_SAY_SO}" if finding.code == ROUTE_CODE else finding.do
-        return Refusal(finding.code, f"{nodes} would not start: {finding.found}.", do)
-    return f"{nodes}{_MAY_FAIL}{finding.found}. {finding.do}".rstrip(".")
+        return Refusal(finding.code, f"{nodes} would not start: {finding.found}.", do, NAMED_NODE)
+    return note(f"{nodes} may not get timestamps: {finding.found}. {finding.do}".rstrip("."), NODE_REACH)
 
 
 def _findings(node: Node, service: Service) -> list[Finding]:
     reach = node.facts.get("reach")
     if not reach:
         return []
-    of_stores = [_for_its_client(Finding(**one), node) for one in reach["findings"]]
+    of_stores = [_for_its_client(Finding.of(one), node) for one in reach["findings"]]
     if reach["unchecked"]:
         said = f"the route to TimeLock and the handshake, by timelock_reach_unchecked ({reach['unchecked']})"
-        return [*map(_unsure, of_stores), Finding(UNCHECKED, "", said)]
+        return [*map(_unsure, of_stores), Finding("", said, kind=UNCHECKED)]
     if service.timelock.refusals:  # the controller has met the cause, and names it
         return of_stores
     of_servers = _of_servers(reach["servers"], service.timelock.silent)
     if not reach["detours"]:
         return of_stores + of_servers
     detour = f"the route that the service takes to TimeLock with its {', '.join(reach['detours'])}"
-    return [*of_stores, *map(_unsure, of_servers), Finding(UNCHECKED, "", detour)]
+    return [*of_stores, *map(_unsure, of_servers), Finding("", detour, kind=UNCHECKED)]
 
 
 def _for_its_client(finding: Finding, node: Node) -> Finding:
@@ -70,19 +61,19 @@ def _for_its_client(finding: Finding, node: Node) -> Finding:
         is_sure = parse_version(node.config.get("version", "")) >= parse_version(finding.sure_since)
     except Refusal:  # no version makes it sure, or the client's is not known
         return finding
-    return finding._replace(weight=FAILS) if is_sure else finding
+    return finding.copy_with(kind=REFUSAL) if is_sure else finding
 
 
 def _unsure(finding: Finding) -> Finding:
-    return finding._replace(weight=MAY_FAIL) if finding.weight == FAILS else finding
+    return finding.copy_with(kind=NOTE) if finding.refuses else finding
 
 
-def _of_servers(tried: Mapping[str, ReachFinding | None], silent: Sequence[str]) -> list[Finding]:
+def _of_servers(tried: Mapping[str, FindingData | None], silent: Container[str]) -> list[Finding]:
     """One finding for each cause. A client needs only the leader, so nothing is sure while one server may answer."""
-    failed = {url: Finding(**finding) for url, finding in tried.items() if finding}
-    hopeless = len(failed) == len(tried) and all(one.weight == FAILS for one in failed.values())
+    failed = {url: Finding.of(finding) for url, finding in tried.items() if finding}
+    hopeless = len(failed) == len(tried) and all(one.refuses for one in failed.values())
     # The plan has a note on a server that does not answer the controller either.
-    told = [url for url in failed if hopeless or not any(one.startswith(f"{url} ") for one in silent)]
+    told = [url for url in failed if hopeless or url not in silent]
     urls = grouped((failed[url], url) for url in told)
-    found = [one._replace(found=f"at {', '.join(where)}: {one.found}") for one, where in urls.items()]
+    found = [one.copy_with(found=f"at {', '.join(where)}: {one.found}") for one, where in urls.items()]
     return found if hopeless else [_unsure(one) for one in found]

@@ -6,12 +6,13 @@
 
 from __future__ import annotations
 
+from ...findings import note, note_accepted
 from ...identity import later_identity
 from ...node.files.epoch import SERVER_LIST
 from ...refusal import Refusal
 from ...stores.record import Holder
 from ..course import MIGRATE, RENAME, REVERSE, Course
-from ..facts import Findings, Service, note_accepted
+from ..facts import Findings, Service
 from ..nodes import HELD
 from .configuration_checks import GIVE_IT_THEIRS
 
@@ -87,9 +88,9 @@ def check_same_store(service: Service, course: Course) -> Findings:
     refusal = _other_store(service) or check_record_knows_runs(service)
     reason = service.request.accept_identity
     if refusal and reason:
-        return [*found, note_accepted(reason, refusal)]
+        return [*found, note_accepted(reason, refusal.found)]
     if refusal and service.done:
-        return [*found, refusal.found]
+        return [*found, note(refusal.found)]
     said = refusal and refusal.code in [one.code for one in found]
     return [*found, refusal] if refusal and not said else [*found]
 

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from ...findings import Finding, note
 from ...node.files.switching import SWITCHED
 from ...refusal import Refusal
 from ..course import MIGRATE, Course
@@ -35,10 +36,10 @@ def find_old_files(service: Service) -> list[Refusal]:
     return [Refusal("config-drifted", sentences, _PATCH_THE_CHART) for sentences in found]
 
 
-def note_spared_pods(course: Course) -> list[str]:
+def note_spared_pods(course: Course) -> list[Finding]:
     """Return a note on the workloads that get their file back without a stop."""
     said = "a run only puts the file for TimeLock back, and deletes the pods that have the old one"
-    return [f"{', '.join(course.in_place)}: {said}"] if course.in_place else []
+    return [note(f"{', '.join(course.in_place)}: {said}")] if course.in_place else []
 
 
 def advise_by_pods(service: Service, refusals: list[Refusal]) -> list[Refusal]:

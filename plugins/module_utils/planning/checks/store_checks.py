@@ -7,11 +7,13 @@
 from __future__ import annotations
 
 from ...bound import ACTIVE
+from ...findings import NOTE, Finding, note
 from ...printable import printable
 from ...refusal import Refusal
-from ...stores.interface import BOUND_CHANGE, THE_STORE, WAY_BACK, Finding
+from ...stores.interface import BOUND_CHANGE, THE_STORE, WAY_BACK
 from ..course import MIGRATE, RENAME, REVERSE, Course
 from ..facts import Findings, Service
+from ..store_look import replication_of
 from .closed_store import check_closed_by_rollback, is_rolling_back, note_closed
 from .manual_migration import MISPLACED, requested_repair
 from .numbers import contradiction
@@ -52,7 +54,7 @@ _BRING_IT_BACK = (
 
 def note_began_on_timelock(service: Service, _course: Course) -> Findings:
     """A note on a service that began on TimeLock."""
-    return ["its store never held a bound: it began on TimeLock"] if service.began_on_timelock else []
+    return [note("its store never held a bound: it began on TimeLock")] if service.began_on_timelock else []
 
 
 def check_not_rolled_back_by_hand(service: Service, _course: Course) -> Findings:
@@ -60,12 +62,12 @@ def check_not_rolled_back_by_hand(service: Service, _course: Course) -> Findings
 
     A bound made live by hand must be above all timestamps that TimeLock issued, and only TimeLock knows those.
     """
-    on_record = service.record.document.get("outcome") and not service.record.left_embedded
+    on_record = service.record.outcome and not service.record.left_embedded
     if service.state != ACTIVE or not on_record or service.record.unfinished or service.on_timelock:
         return []
     bound, fresh = service.store["bound"] or 0, service.fresh_timestamp
     if fresh is None or fresh <= bound:
-        return [_TAKEN_BACK]
+        return [note(_TAKEN_BACK)]
     found = (
         f"The service {service.name} was on TimeLock, and its store is active again with the bound {bound}. That is"
         f" below TimeLock's fresh timestamp {fresh}."
@@ -102,7 +104,8 @@ def check_record_is_safe(service: Service, course: Course) -> Findings:
     if not risk or not course.changes_store:
         return []
     is_urgent = service.record.unfinished or service.request.direction == REVERSE
-    return [f"{risk['found']} {risk['do']}" if is_urgent else Refusal("kvs-record-at-risk", **risk)]
+    refusal = Refusal.of({**risk, "code": "kvs-record-at-risk"})
+    return [note(f"{refusal.found} {refusal.do}") if is_urgent else refusal]
 
 
 def check_replication(service: Service, course: Course) -> Findings:
@@ -113,22 +116,22 @@ def check_replication(service: Service, course: Course) -> Findings:
     """
     said: Findings = []
     direction, takes_lock = service.request.direction, course.changes_store or bool(course.turns)
-    for finding in (Finding(**one) for one in service.store.get("replication") or []):
+    for finding in replication_of(service.store):
         of_way_back = finding.concerns == WAY_BACK
         concerned = takes_lock and (finding.concerns not in (WAY_BACK, BOUND_CHANGE) or direction in (MIGRATE, REVERSE))
         deferred = of_way_back and (direction == MIGRATE or service.record.unfinished)
-        if concerned and finding.code and not deferred:
+        if concerned and finding.refuses and not deferred:
             said.append(Refusal(finding.code, finding.found, finding.do))
         elif concerned or finding.concerns == THE_STORE:
             before = "a failed start rolls back by itself, so see to this first. " if direction == MIGRATE else ""
-            said.append(printable(f"{before if of_way_back else ''}{finding.found} {finding.do}"))
+            text = printable(f"{before if of_way_back else ''}{finding.found} {finding.do}")
+            said.append(Finding("", text, kind=NOTE if finding.refuses else finding.kind))
     return said
 
 
 def rollback_needs(service: Service) -> list[str]:
     """What an administrator must do so that the store's replication bears a rollback, in sentences."""
-    findings = (Finding(**one) for one in service.store.get("replication") or [])
-    return [printable(f"{one.found} {one.do}") for one in findings if one.concerns == WAY_BACK]
+    return [printable(f"{one.found} {one.do}") for one in replication_of(service.store) if one.concerns == WAY_BACK]
 
 
 def check_bound_is_highest(service: Service, _course: Course) -> Findings:
@@ -143,7 +146,7 @@ def check_bound_is_highest(service: Service, _course: Course) -> Findings:
     if wrong is None:
         return []
     if wrong.code == "bound-below-record" and (service.done or service.record.began == RENAME):
-        return [f"{wrong.found} The store was put back to an older state; its nodes are on TimeLock."]
+        return [note(f"{wrong.found} The store was put back to an older state; its nodes are on TimeLock.")]
     return [wrong]
 
 

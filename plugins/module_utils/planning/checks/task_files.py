@@ -16,6 +16,7 @@ import shlex
 from collections.abc import Mapping, Sequence
 from typing import cast
 
+from ...findings import FindingData, note
 from ...printable import printable
 from ...refusal import Refusal
 from ...stores.record import TaskFiles
@@ -23,7 +24,7 @@ from ..course import MOVES
 from ..grouping import abbreviate_names
 from ..nodes import FleetNode, config_of
 from ..on_record import OnRecord
-from ..service_plan import Reason, ServicePlan
+from ..service_plan import ServicePlan
 
 _CLEAN_UP = "timelock_cleanup_tasks"
 OPTIONS = ("atlasdb_before_stop_tasks", "atlasdb_after_start_tasks", _CLEAN_UP)
@@ -64,10 +65,10 @@ def check_nothing_is_lacking(plan: ServicePlan, nodes: Sequence[FleetNode], is_w
     else:
         return plan
     if not is_way_out:
-        return plan._replace(notes=[*plan.notes, printable(f"its {found}")])
+        return plan.with_notes([*plan.noted, note(printable(f"its {found}"))])
     without = " ".join(f"-e {option}=" for option in lacking or sorted({*_recorded_files(record)} - {_CLEAN_UP}))
     do = f"Import this playbook with the variables of that run{added}. With {without} it goes on without them."
-    return plan.refused_for([cast(Reason, Refusal("hook-missing", f"The {found}.", do).result())])
+    return plan.refused_for([cast(FindingData, Refusal("hook-missing", f"The {found}.", do).result())])
 
 
 def _recorded_files(record: OnRecord) -> TaskFiles:

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from ...findings import note
 from ...refusal import Refusal
 from ..course import MOVES, Course
 from ..facts import Findings, Service
@@ -42,5 +43,5 @@ def check_templates(service: Service, course: Course) -> Findings:
             said = f"{made}, but the file in {template['pod']} differs from that in: {', '.join(differences)}."
             found.append(Refusal("config-invalid", said, _OVERRIDE if {*differences} <= _OF_THE_LOGIN else _LEAVE_IT))
         else:
-            found.append(f"{made}. The run changes that template")
+            found.append(note(f"{made}. The run changes that template"))
     return found

@@ -10,6 +10,7 @@ from itertools import takewhile
 from typing import Callable
 
 from ...bound import INVALIDATED
+from ...findings import WHOLE_FLEET, Finding, note
 from ...node.files.switching import PUT_BACK
 from ...refusal import Refusal
 from ...run.journal import CHANGED, EFFECTS
@@ -17,7 +18,7 @@ from ...server.configuration import SMALLEST_CLUSTER
 from ...stores.record import Effect, Holder
 from ...timelock.servers import in_common
 from ..course import RENAME, Course
-from ..facts import OF_TIMELOCK, Service
+from ..facts import Service
 from ..nodes import HELD, TIMELOCK, FleetNode, Node
 from ..on_record import OnRecord
 from ..store_look import StoreLook, Stores
@@ -107,24 +108,26 @@ def check_timelock_answers(service: Service, _course: Course) -> list[Refusal]:
     return list(service.timelock.refusals)
 
 
-def note_silent_servers(service: Service) -> list[str]:
+def note_silent_servers(service: Service) -> list[Finding]:
     """A note on listed servers that do not answer: one may be misspelt, and a quorum is counted over the list."""
     silent, listed = service.timelock.silent, service.request.servers
     if not silent:
         return []
     do = "does" if len(silent) == 1 else "do"
-    return [f"{OF_TIMELOCK}{len(silent)} of {len(listed)} servers {do} not answer: {'; '.join(silent)}"]
+    errors = "; ".join(f"{url} {error}" for url, error in silent.items())
+    return [note(f"TimeLock: {len(silent)} of {len(listed)} servers {do} not answer: {errors}", WHOLE_FLEET)]
 
 
-def note_short_list(service: Service) -> list[str]:
+def note_short_list(service: Service) -> list[Finding]:
     """A note if fewer servers are listed than a cluster has. The servers do not tell the plan who else there is."""
     count = len(service.request.servers)
     if not 0 < count < SMALLEST_CLUSTER:
         return []
-    return [
-        f"{OF_TIMELOCK}only {count} {'server is' if count == 1 else 'servers are'} listed, and a cluster has"
+    found = (
+        f"TimeLock: only {count} {'server is' if count == 1 else 'servers are'} listed, and a cluster has"
         f" {SMALLEST_CLUSTER} or more. List them all: the nodes get no timestamps while an unlisted server leads"
-    ]
+    )
+    return [note(found, WHOLE_FLEET)]
 
 
 def check_timelock_ready(service: Service, _course: Course) -> list[Refusal]:

@@ -10,6 +10,7 @@ from typing import Iterable
 
 from ...addresses import Endpoints
 from ...bound import ACTIVE
+from ...findings import Finding, note
 from ...node.files.rewriting import SETTINGS, UNDONE
 from ...refusal import Refusal
 from ...route import current_route
@@ -72,7 +73,7 @@ def check_own_migration(service: Service, _course: Course) -> Findings:
     """
     if service.state != ACTIVE or not service.record.client_may_migrate:
         return []
-    found: Findings = [_MAY_MIGRATE]
+    found: Findings = [note(_MAY_MIGRATE)]
     running = [node.name for node in service.nodes if node.runs_old]
     if running and not service.run_is_at_it:
         message = f"{', '.join(running)} runs with its old configuration, beside a node that may be on TimeLock."
@@ -256,10 +257,10 @@ def find_drift(service: Service) -> list[Refusal]:
     return undone + _drifted(service) + find_unrecorded_invalidation(service)
 
 
-def note_rewritten_at_start(service: Service) -> list[str]:
+def note_rewritten_at_start(service: Service) -> list[Finding]:
     """Notes on nodes whose start writes their configuration anew. No refusal: only a start shows that it is mended."""
     do = "unless that is fixed, or gives the new configuration, the next start undoes what a run puts there"
-    return [f"{found}: {do}" for found, _alarms in _rewritten(service)]
+    return [note(f"{found}: {do}") for found, _alarms in _rewritten(service)]
 
 
 def _rewritten(service: Service) -> list[tuple[str, bool]]:

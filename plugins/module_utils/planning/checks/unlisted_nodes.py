@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from ...findings import note
 from ...refusal import Refusal
 from ..course import MOVES, Course
 from ..facts import Findings, Service
@@ -22,8 +23,10 @@ def check_unlisted_nodes(service: Service, course: Course) -> Findings:
         found = "; ".join(f"{name} may take timestamps from {_source(side)}" for name, side in elsewhere.items())
         return [Refusal("inventory-changed", f"The record has nodes that the service's group lacks: {found}.")]
     return [
-        f"{', '.join(unlisted)}: on record, and not in the group any more. Should it come back, put it into the group"
-        " again, and see the status before it starts"
+        note(
+            f"{', '.join(unlisted)}: on record, and not in the group any more. Should it come back, put it into the"
+            " group again, and see the status before it starts"
+        )
     ]
 
 

@@ -13,11 +13,11 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from ...client_config.versions import parse_version
+from ...findings import note, note_unchecked
 from ...refusal import Refusal
 from ...server.versions import ISSUES_ONCE, PACKAGED
 from ..course import LEFT_ALONE, NOTHING, Course
 from ..facts import Findings, Service
-from .reach_checks import NOT_CHECKED
 
 _LAST_UNSAFE_PACKAGE = (0, 438, 0)
 """AtlasDB 0.300.0 asks for it, so it is built from no later one."""
@@ -87,13 +87,14 @@ def check_client_fits_server(service: Service, course: Course) -> Findings:
     if not unmet:
         unknown = server.is_packaged and server.numbers < _FIRST_SAFE_PACKAGE
         race = f"whether TimeLock {version} is built from AtlasDB {_dotted(ISSUES_ONCE)} or later"
-        return [f"{NOT_CHECKED}{race}. An earlier one can issue a timestamp twice"] if unknown else []
+        return [note_unchecked(f"{race}. An earlier one can issue a timestamp twice")] if unknown else []
     wanted = f"{PACKAGED if server.is_packaged else ''}{_dotted(max(unmet)[0])}"
     said = f"The client of {service.name} is AtlasDB {_dotted(client)}"
     if any(sure for _oldest, sure in unmet):
         found = f"{said}, and asks for timestamps and locks by paths that TimeLock {version} does not have."
         return [Refusal("timelock-too-old", found, f"Upgrade TimeLock to {wanted} or later first. {_NUMBERING}.")]
-    return [f"{said}, and may use calls that TimeLock {version} does not have. Upgrade that to {wanted} or later"]
+    found = f"{said}, and may use calls that TimeLock {version} does not have."
+    return [note(f"{found} Upgrade that to {wanted} or later")]
 
 
 def _dotted(numbers: tuple[int, ...]) -> str:

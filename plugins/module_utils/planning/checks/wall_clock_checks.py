@@ -14,9 +14,10 @@ from datetime import datetime, timezone
 
 from ...client_config.reading import LEADER
 from ...client_config.versions import parse_version
+from ...findings import STORE_USE, WHOLE_FLEET, note, note_unchecked
 from ...refusal import Refusal
 from ..course import MOVES, Course
-from ..facts import OF_TIMELOCK, Findings, Service
+from ..facts import Findings, Service
 from ..nodes import EMBEDDED_MODES, Node
 from ..store_look import Punch
 
@@ -36,8 +37,8 @@ def check_uses_this_store(service: Service, course: Course) -> Findings:
         return []
     silent = _silent(service)
     if not silent:
-        why = why_unseen(service)
-        return [f"not checked: whether the running service writes to this very store. {why}"] if why else []
+        what, why = "whether the running service writes to this very store", why_unseen(service)
+        return [note_unchecked(f"{what}. {why}", STORE_USE)] if why else []
     identity, version = service.store["identity"], service.config["version"]
     where = f"{identity.get('schema') or identity.get('keyspace')}.{identity['table']}"
     probe = service.store["punches"]
@@ -176,7 +177,7 @@ def check_timestamps_rose(service: Service, _course: Course) -> Findings:
         found += moved
     if found:
         return [Refusal("timestamps-went-back", " ".join(found))]
-    return [f"run {one['run_id']} has its record with another table, {one['table']}" for one in elsewhere]
+    return [note(f"run {one['run_id']} has its record with another table, {one['table']}") for one in elsewhere]
 
 
 def _fall_until_now(service: Service) -> tuple[Punch, Punch] | None:
@@ -251,11 +252,13 @@ def note_history(service: Service, _course: Course) -> Findings:
     punches = sorted(probe["punches"], key=_timestamp)
     if probe["unread"] or len(punches) < 2:
         why = probe["unread"] or "Its clients wrote down too few."
-        return [f"not checked: whether its timestamps only rose in the last {probe['hours']} hours. {why}"]
+        return [note_unchecked(f"whether its timestamps only rose in the last {probe['hours']} hours. {why}")]
     first, last = punches[0], punches[-1]
     return [
-        f"its timestamps only rose, from {first['timestamp']} at {_time(first['at'])} to {last['timestamp']} at"
-        f" {_time(last['at'])}: {len(punches)} of those were compared that its clients wrote down by wall clock"
+        note(
+            f"its timestamps only rose, from {first['timestamp']} at {_time(first['at'])} to {last['timestamp']} at"
+            f" {_time(last['at'])}: {len(punches)} of those were compared that its clients wrote down by wall clock"
+        )
     ]
 
 
@@ -282,10 +285,11 @@ def note_timelock_clocks(service: Service, _course: Course) -> Findings:
     ]
     if not off:
         return []
-    return [
-        f"{OF_TIMELOCK}the clock of {', and that of '.join(off)}. Timestamps do not depend on it, but it dates what"
+    found = (
+        f"TimeLock: the clock of {', and that of '.join(off)}. Timestamps do not depend on it, but it dates what"
         " clients write into _punch, by which AtlasDB tells their age. Set the wrong clock before more services move"
-    ]
+    )
+    return [note(found, WHOLE_FLEET)]
 
 
 def _time(millis: int) -> str:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
+from ...findings import Finding, note
 from ...refusal import Refusal
 from ..course import MIGRATE, MOVES, NEW_LIST, REVERSE, ROLLING, Course
 from ..facts import Findings, Service
@@ -40,10 +41,11 @@ def _stops_for_list(course: Course, node: Node) -> bool:
     return course.todo == NEW_LIST and node.name in course.stop and node.process.listening_anywhere
 
 
-def _outage_by_list(service: Service, node: Node) -> str:
+def _outage_by_list(service: Service, node: Node) -> Finding:
     """Hosts take turns. The pods of a workload cannot, since they have one file."""
     cost = "the service's other nodes serve meanwhile" if len(service.nodes) > 1 else "the service is down meanwhile"
-    return f"the new list costs {node.name} an outage: all pods of {node.workload['name']} restart together, and {cost}"
+    why = f"all pods of {node.workload['name']} restart together, and {cost}"
+    return note(f"the new list costs {node.name} an outage: {why}")
 
 
 def _is_left_by_a_run(service: Service) -> bool:
@@ -84,7 +86,7 @@ def _proxy(service: Service, node: Node) -> Iterator[Refusal]:
         yield Refusal(_UNSUPPORTED, found, f"{_FENCE}.")
 
 
-def _lost_pods(service: Service, node: Node) -> Iterator[Refusal | str]:
+def _lost_pods(service: Service, node: Node) -> Iterator[Finding]:
     """Pods whose end no stop can be sure to see. A rollback lets the old login in again, so no fence helps there."""
     if will_be_fenced(service.store, service.request.direction) and not service.request.puts_back:
         return
@@ -150,17 +152,17 @@ def find_leaderless_pods(service: Service) -> list[Refusal]:
     ]
 
 
-def _surge(service: Service, node: Node) -> Iterator[str]:
+def _surge(service: Service, node: Node) -> Iterator[Finding]:
     """With several replicas there is a leader block, under which one more pod does no harm."""
     may_be_embedded = service.request.direction in (MIGRATE, REVERSE) and not has_old_file_back(service, node)
     if node.workload.get("can_surge") and may_be_embedded:
-        yield (
+        yield note(
             f"{node.name}: a rollout of {node.workload['name']} starts a second pod beside its only one, and with"
             " embedded timestamps these then go back. The run sets the strategy Recreate, and leaves it so unless the"
             " service ends on TimeLock. Put that into its chart"
         )
 
 
-def _order(_service: Service, node: Node) -> Iterator[str]:
+def _order(_service: Service, node: Node) -> Iterator[Finding]:
     if node.workload.get("starts_in_turn"):
-        yield f"{node.name}: the {node.replicas} pods of {node.workload['name']} start one by one (OrderedReady)"
+        yield note(f"{node.name}: the {node.replicas} pods of {node.workload['name']} start one by one (OrderedReady)")

@@ -124,10 +124,10 @@ def _starting(node: NodeState) -> str:
     return f"{said} since {datetime.fromtimestamp(node.read_at - node.age, timezone.utc):%H:%M:%S} UTC"
 
 
-def log_causes(states: Mapping[str, NodeState]) -> list[str]:
-    """What the logs say of the nodes that do not serve, in a line or two."""
+def log_causes(states: Mapping[str, NodeState]) -> dict[str, str]:
+    """Return what the logs say of the nodes that do not serve: a line or two, by the names that each begins with."""
     found = group_by_text({node: state.cause for node, state in states.items() if state.cause})
-    return [shortened(f"{nodes}: {cause}") for cause, nodes in found[:_CAUSES]]
+    return {nodes: shortened(f"{nodes}: {cause}") for cause, nodes in found[:_CAUSES]}
 
 
 def summarize(failure: Mapping[str, str]) -> str:

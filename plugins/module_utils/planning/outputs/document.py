@@ -11,7 +11,8 @@ from __future__ import annotations
 
 from typing import Any, Mapping
 
-from ..service_plan import Reason, RunPlan
+from ...findings import FindingData
+from ..service_plan import RunPlan
 from .status import CommandFor, fleet_status, no_command
 
 JsonDocument = Mapping[str, Any]
@@ -50,7 +51,7 @@ def document(
     states = fleet_status(plan, command_for)["services"]
     services = {name: {**_service(one), "status": states[name]} for name, one in plan["services"].items()}
     for name, end in (ends or {}).items():
-        services[name]["end"] = end
+        services[name].update(end=end, note_kinds=plan["services"][name].get("note_kinds", []))
     fleet = {key: plan[key] for key in FLEET}
     fleet["refusals"] = [_refusal(refusal) for refusal in fleet["refusals"]]
     expected = plan.get("expected", {})
@@ -69,5 +70,5 @@ def _service(plan: Mapping[str, Any]) -> dict:
     return told
 
 
-def _refusal(refusal: Reason) -> dict:
+def _refusal(refusal: FindingData) -> dict:
     return {key: refusal[key] for key in ("code", "found", "do")}

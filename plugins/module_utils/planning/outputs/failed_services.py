@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Callable, List, NamedTuple
 
+from ...playbook_command import PlaybookCommand
 from ...printable import limit_to, printable
 from ..grouping import abbreviate_names, group_by_text, grouped
 from ..next_command import as_lost
@@ -37,12 +38,24 @@ def plain_command_lines(do: str, purpose: str) -> list[str]:
     return [f"{purpose}, type:", do]
 
 
+class Detail(NamedTuple):
+    """A ``line`` on a failed service, and the ``label`` that it begins with."""
+
+    label: str
+    line: str
+
+    @classmethod
+    def of(cls, label: str, text: str) -> Detail:
+        """Return the detail that has ``text`` after its ``label``."""
+        return cls(label, f"{label}: {text}")
+
+
 class Failed(NamedTuple):
     """A service that has not finished its procedure. ``details`` stand between its headline and its commands."""
 
     service: str
     headline: str
-    details: Sequence[str]
+    details: Sequence[Detail]
     instructions: Sequence[Instruction]
     urgency: int
     """2 unless all its nodes are known to serve, 1 if they do, and 0 if nothing is wrong with it."""
@@ -59,38 +72,40 @@ class Failed(NamedTuple):
         ``now`` is the last reading, if there is one. ``own_playbook`` is given if the store's record does not know what
         this run was to do, so that it can be tried again. ``missing`` says why each node does not serve.
         """
-        details = [f"Cause ({one['code']}): {summarize(one)}" for one in failures]
+        details = [Detail.of(f"Cause ({one['code']})", summarize(one)) for one in failures]
         if now is None:
             unread = [Instruction("To see where it is", STATUS)]
             return cls(name, f"{name} could not be read at the end. {result}", details, unread, 2, is_unread=True)
         states, status = states_of(now), status_of(now)
         state, first = availability(states), status["first"]
         is_up = all(one.state == SERVING for one in states.values())
-        details = [f"Nodes: {describe_service(now)}.", *details] if not is_up else details
+        details = [Detail.of("Nodes", f"{describe_service(now)}."), *details] if not is_up else details
         # A node's own failure has its cause already.
         said = " ".join(one["found"] for one in failures)
         # The run's own reason for a node says more than its log.
         reasons = {
             node: why for node, why in missing.items() if why not in (states[node].cause, states[node].description)
         }
-        others = [f"Not serving: {nodes}: {shortened(why)}" for why, nodes in group_by_text(reasons) if why not in said]
+        others = [f"{nodes}: {shortened(why)}" for why, nodes in group_by_text(reasons) if why not in said]
         untold = {node: one for node, one in states.items() if node not in reasons and (one.cause or "") not in said}
-        logs = log_causes(untold)
-        details += [*others[:_REASONS], *[f"Log of {line}" for line in logs if line.partition(":")[0] not in said][:1]]
+        logs = [(nodes, line) for nodes, line in log_causes(untold).items() if nodes not in said]
+        details += [Detail.of("Not serving", text) for text in others[:_REASONS]]
+        details += [Detail(f"Log of {nodes}", f"Log of {line}") for nodes, line in logs[:1]]
         if own_playbook and is_up and not (now.resuming or status["alarming"]):
             first, typed = None, [Instruction("When that is fixed", own_playbook)]
         else:
-            typed = instructions(status, after_failure=bool(failures))
+            typed = instructions(now, status, after_failure=bool(failures))
         # The record does not know of an abort that has not begun, and would have the run finished.
-        if own_playbook and own_playbook.startswith(ABORT) and typed[0].do.startswith(RESUME):
+        called, advised = (PlaybookCommand.parse(command).playbook for command in (own_playbook, typed[0].do))
+        if own_playbook and (called, advised) == (f"{ABORT}.yml", f"{RESUME}.yml"):
             to_finish = typed[0]._replace(purpose=_TO_FINISH_THEN if first else _TO_FINISH)
             instead = [one for one in typed[1:] if one.do != own_playbook] or [to_finish]
             first, typed = None, [Instruction("When that is fixed", own_playbook), *instead]
         first = None if status["start"] else first
         if first and first["code"] not in [one["code"] for one in failures] and first["found"] not in said:
-            details.append(f"In the way ({first['code']}): {shortened(first['found'])}")
+            details.append(Detail.of(f"In the way ({first['code']})", shortened(first["found"])))
         advice = first["do"] if first else failures[0]["do"] if failures else ""
-        details += [*([f"To do: {advice}"] if advice else []), *(f"Also: {need}" for need in needs)]
+        details += [*([Detail.of("To do", advice)] if advice else []), *(Detail.of("Also", need) for need in needs)]
         headline = f"{name} is {state}." if state else f"It is not known whether {name} is up."
         is_unread = not is_up and all(one.state in (SERVING, UNKNOWN) for one in states.values())
         return cls(name, f"{headline} {result}", details, typed, 2 if not is_up else 1 if failures else 0, is_unread)
@@ -124,7 +139,7 @@ def commands_of(typed: Sequence[Instruction], command_for: CommandFor) -> dict[s
 
 def lines_of(failed: Failed, to_type: ToType) -> list[str]:
     """The lines on one service. A command has a line of its own, so that it can be copied."""
-    lines = [failed.headline, *(f"  {line}" for line in failed.details)]
+    lines = [failed.headline, *(f"  {detail.line}" for detail in failed.details)]
     # A service that only waits for another one has no command of its own.
     for purpose, do in failed.instructions[:_COMMANDS] if failed.urgency else ():
         when, command = to_type(do, purpose)
@@ -134,12 +149,12 @@ def lines_of(failed: Failed, to_type: ToType) -> list[str]:
 
 def _without_repetitions(failed: Sequence[Failed]) -> Iterator[Failed]:
     """A cause, or advice, that several services share is spelt out for the first one."""
-    first_with: dict[str, str] = {}
+    first_with: dict[Detail, str] = {}
     for one in failed:
-        firsts = [first_with.setdefault(line, one.service) for line in one.details]
+        firsts = [first_with.setdefault(detail, one.service) for detail in one.details]
         details = [
-            line if first == one.service else f"{line.partition(': ')[0]}: as for {first}."
-            for line, first in zip(one.details, firsts)
+            detail if first == one.service else Detail.of(detail.label, f"as for {first}.")
+            for detail, first in zip(one.details, firsts)
         ]
         yield one._replace(details=details)
 

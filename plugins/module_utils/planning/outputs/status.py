@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import Any, Callable, Mapping, NamedTuple, Optional
 
 from ...bound import ACTIVE, INVALIDATED
+from ...playbook_command import PlaybookCommand
 from ...printable import printable
 from ...stores.record import FlatRecord
 from ..checks.node_checks import DOWN
@@ -79,28 +80,46 @@ def no_command(_do: str) -> str | None:
     return None
 
 
-def fleet_status(plan: FleetPlan, command_for: CommandFor = no_command) -> dict:
+class ShownCommands:
+    """Makes the commands for some lines of text, and the line that names the options which these commands lack."""
+
+    def __init__(self, command_for: CommandFor, lacking_options: str) -> None:
+        self._command_for, self._lacking_options, self._has_shown_one = command_for, lacking_options, False
+
+    def command_for(self, do: str) -> str | None:
+        """Return the command for ``do``, as a CommandFor does, and remember that there was one."""
+        command = self._command_for(do)
+        self._has_shown_one |= bool(command)
+        return command
+
+    def remind_of_options(self) -> list[str]:
+        """Return the line that follows the commands, if there were any and they lack options."""
+        is_needed = self._has_shown_one and self._lacking_options
+        return [f"To each command, add {self._lacking_options}."] if is_needed else []
+
+
+def fleet_status(plan: FleetPlan, command_for: CommandFor = no_command, lacking_options: str = "") -> dict:
     """The status: ``lines`` of text, ``services`` by name, and ``alarming`` (service names, and codes from UNSEEN).
 
-    The lines show the ``command`` to type, if ``command_for`` gives one.
+    The lines show the ``command`` to type, if ``command_for`` gives one, and the ``lacking_options`` to add to it.
 
     Each service has ``state`` and ``do``; its mode by ``configuration`` and by ``store``; ``timelock``, the counter of
     its namespace or why it is unknown; whether these ``agree``; how many nodes are ``up``, and the
     ``conditions`` of those that do not simply serve; ``lock``; ``last_run``; the
     ``codes`` of its findings, and whether they are ``alarming``; and the keys of its way out, as status_of has them.
     """
-    plans = service_plans(plan["services"])
+    plans, commands = service_plans(plan["services"]), ShownCommands(command_for, lacking_options)
     services = {name: status_of(service) for name, service in plans.items()}
     for now in services.values():
-        now["command"] = command_for(now["do"])
+        now["command"] = commands.command_for(now["do"])
     rows = [("SERVICE", *_COLUMNS)]
     shown = {name: _shown(plans[name], now) for name, now in services.items()}
     rows += [(name, *(now[key] for key in _COLUMNS.values())) for name, now in shown.items()]
     lines = aligned(rows) + [refusal["msg"] for refusal in plan["refusals"]]
     for name, service in plans.items():
         lines += [f"{name}: {refusal['msg']}" for refusal in _findings(service, services[name]["do"] == WAIT)]
-        lines += [f"{name}: {line}" for line in trouble(service, services[name], command_for)]
-    lines += note_lines(plans)
+        lines += [f"{name}: {line}" for line in trouble(service, services[name], commands.command_for)]
+    lines += note_lines(plans) + commands.remind_of_options()
     unseen = UNSEEN if not services else UNSEEN[:1]
     alarming = [code for code in unseen if code in [refusal["code"] for refusal in plan["refusals"]]]
     alarming += [name for name in services if services[name]["alarming"]]
@@ -151,9 +170,9 @@ def trouble(service: ServicePlan, now: dict, command_for: CommandFor) -> list:
         return [f"{describe_service(service)}.", *conditions]
     if not (is_amiss or now["again"]):
         return conditions
-    lines = [f"{describe_service(service)}.", *conditions, *log_causes(states)] if is_amiss else conditions
+    lines = [f"{describe_service(service)}.", *conditions, *log_causes(states).values()] if is_amiss else conditions
     lines += [f"down since {min(held.values())}."] if held and service.down else []
-    typed = [(one.purpose, command_for(one.do) or one.do) for one in instructions(now, after_failure=False)]
+    typed = [(one.purpose, command_for(one.do) or one.do) for one in instructions(service, now, after_failure=False)]
     return lines + [f"{purpose}, type: {command}" for purpose, command in typed]
 
 
@@ -170,15 +189,12 @@ _TO_CONFIRM = (
 )
 
 
-def _is_kubectl(command: str | None) -> bool:
-    return (command or "").startswith(("kubectl ", "KUBECONFIG="))
-
-
-def instructions(status: Mapping[str, Any], after_failure: bool) -> list[Instruction]:
-    """What to type for a service with this ``status``. The first is the one to try first."""
+def instructions(service: ServicePlan, status: Mapping[str, Any], after_failure: bool) -> list[Instruction]:
+    """What to type for a ``service`` with this ``status``. The first is the one to try first."""
     if status["start"]:
+        of_workloads = {command for node, command in status["start"].items() if states_of(service)[node].pods}
         return [
-            Instruction(f"To start {nodes}" if _is_kubectl(command) else f"On the host of {nodes}", command)
+            Instruction(f"To start {nodes}" if command in of_workloads else f"On the host of {nodes}", command)
             for command, nodes in group_by_text(status["start"])
         ]
     purpose = "When that is fixed" if status["first"] or after_failure else "To go on"
@@ -189,14 +205,15 @@ def instructions(status: Mapping[str, Any], after_failure: bool) -> list[Instruc
 
 
 def _purpose_of(fallback: str) -> str:
-    if CONFIRMED_DOWN in fallback and not fallback.endswith(f"={NUMBER}"):
-        return _TO_CONFIRM
-    if fallback.endswith(f"={NUMBER}"):
+    command = PlaybookCommand.parse(fallback)
+    if command.variables.get("timelock_highest_issued") == NUMBER:
         return (
             f"If TimeLock is lost for good, find a {NUMBER} above every timestamp that it has issued (see 'TimeLock is"
             " lost' in the runbook). Nothing can check it, and one that is too low corrupts the data. Then"
         )
-    if fallback.startswith(f"{ABORT}.yml"):
+    if CONFIRMED_DOWN in command.variables:
+        return _TO_CONFIRM
+    if command.playbook == f"{ABORT}.yml":
         return TO_GIVE_UP
     return "If the cause cannot be fixed, go back to the old configuration. For that"
 

@@ -71,7 +71,7 @@ def check_all_serve(states: Mapping[str, NodeState], seconds: float) -> Refusal 
             "node-lost", f"It is not known whether {abbreviate_names(unread)} still serves: it could not be read."
         )
     if down := {node: one for node, one in states.items() if one.state != SERVING}:
-        return Refusal("node-unhealthy", " ".join(log_causes(down)) or f"{describe_nodes(down)}.")
+        return Refusal("node-unhealthy", " ".join(log_causes(down).values()) or f"{describe_nodes(down)}.")
     if young := [node for node, one in states.items() if one.has_restarted(seconds)]:
         names = abbreviate_names(young)
         found = f"The process of {names} has ended after it began to serve, and something has restarted it."

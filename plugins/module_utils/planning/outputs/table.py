@@ -8,13 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from ...findings import WHOLE_FLEET
 from ...printable import printable
 from ...stores.record import Rehearsed
 from ..course import GO_BACK, MIGRATE, REFUSED
-from ..facts import OF_TIMELOCK
 from ..grouping import grouped
 from ..service_plan import ServicePlan
-from ..sessions.spare_poolers import UNNAMED
 
 
 def table(plans: Mapping[str, ServicePlan], is_way_out: bool = False) -> list[str]:
@@ -62,9 +61,9 @@ def _timelock_words(plan: ServicePlan) -> str:
 
 def note_lines(services: Mapping[str, ServicePlan]) -> list[str]:
     """The notes on each service, as lines of text. Those that are true of all appear only once."""
-    notes = [(name, note) for name, service in services.items() for note in service.notes]
-    of_timelock = dict.fromkeys(note for _name, note in notes if note.startswith(OF_TIMELOCK) or note == UNNAMED)
-    return [f"{name}: note: {note}" for name, note in notes if note not in of_timelock] + list(of_timelock)
+    notes = [(name, note) for name, service in services.items() for note in service.noted]
+    of_fleet = dict.fromkeys(note.found for _name, note in notes if note.concerns == WHOLE_FLEET)
+    return [f"{name}: note: {note.found}" for name, note in notes if note.concerns != WHOLE_FLEET] + list(of_fleet)
 
 
 def alike(diffs: Mapping[str, str]) -> list[tuple[list[str], str]]:

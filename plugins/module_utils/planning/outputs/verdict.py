@@ -9,9 +9,10 @@ from __future__ import annotations
 from typing import Mapping, NamedTuple, Optional
 
 from ...bound import ACTIVE
+from ...findings import CLOSED_STORE
+from ...playbook_command import PlaybookCommand
 from ...printable import limit_to, printable
 from ...refusal import Refusal
-from ..checks.closed_store import CLOSED
 from ..confirmation import describe_confirmed
 from ..course import (
     GO_BACK,
@@ -40,7 +41,7 @@ from .conditions import describe_service, summarize
 from .downtime import downtime
 from .failed_services import Failed, ToType, after_interruption, commands_of, last_screen, lines_of, plain_command_lines
 from .in_part import arrived_in_part, missing_nodes
-from .status import STATUS, CommandFor, no_command, status_of, trouble
+from .status import STATUS, CommandFor, ShownCommands, no_command, status_of, trouble
 from .steadiness import check_stayed_up, seconds_watched
 
 NOT_BEGUN = "not begun"
@@ -113,6 +114,7 @@ class Terminal(NamedTuple):
     playbook: str = "migrate.yml"
     command_for: CommandFor = no_command
     to_type: ToType = plain_command_lines
+    lacking_options: str = ""
 
 
 def to_read_again(plan: RunPlan) -> list[str]:
@@ -135,6 +137,7 @@ def verdict(
     A service that the ``reading`` lacks is as the ``plan`` has read it, unless its steps have begun.
     """
     terminal, ends, lines, failed = terminal or Terminal(), {}, [], []
+    commands = ShownCommands(terminal.command_for, terminal.lacking_options)
     for name, service in service_plans(plan["services"]).items():
         end = _end(service, voices[name], times.get(name, {}))
         end["expected_seconds"] = plan.get("expected", {}).get("outage_seconds", {}).get(name)
@@ -149,7 +152,7 @@ def verdict(
             now = None if outcome(service, voices[name]) in (FAILED, *_done(service)) else service
         ends[name] = {**end, **_as_read(now), **_in_part(service, voices[name], end, now)}
         now = now and _without_unasked_migration(service, now, terminal.playbook)
-        lines += _lines(service, ends[name], now, terminal.command_for)
+        lines += _lines(service, ends[name], now, commands.command_for)
         if end["outcome"] not in _GOOD:
             failed.append(_failed(plan, service, ends[name], voices[name], now, terminal.playbook))
     for one in failed:
@@ -157,7 +160,7 @@ def verdict(
     return {
         "run_id": plan["run_id"],
         "services": ends,
-        "lines": lines,
+        "lines": lines + commands.remind_of_options(),
         "not_migrated": [one.service for one in failed],
         "failures": {one.service: lines_of(one, terminal.to_type) for one in failed},
         "last_screen": last_screen(failed, terminal.to_type),
@@ -166,12 +169,16 @@ def verdict(
 
 def _without_unasked_migration(service: ServicePlan, now: ServicePlan, playbook: str) -> ServicePlan:
     """The planner's next step for an embedded service is to migrate the fleet. Only that ``playbook`` asks for it."""
-    if playbook.startswith(MIGRATE_ALL) or now.resuming or not (now.next.get("do") or "").startswith(MIGRATE_ALL):
+    if _migrates(playbook) or now.resuming or not _migrates(now.next.get("do")):
         return now
     do = f"{MIGRATE_ALL} {limit_to([now.limit])}" if service.todo == MIGRATE else STATUS
     otherwise = now.next["otherwise"]
-    is_unasked = do == STATUS and (otherwise or "").startswith(MIGRATE_ALL)
+    is_unasked = do == STATUS and _migrates(otherwise)
     return now._replace(next={**now.next, "do": do, "otherwise": None if is_unasked else otherwise})
+
+
+def _migrates(command: str | None) -> bool:
+    return PlaybookCommand.parse(command).playbook == MIGRATE_ALL
 
 
 def _done(service: ServicePlan) -> tuple:
@@ -192,8 +199,9 @@ def _confirmed(service: ServicePlan, voice: dict, end: dict, now: ServicePlan | 
         return {"watched_seconds": seconds_watched(now, voice)}
     if not wrong and end["turned_back"]:
         return {"left": f"{end['left']}: the service serves as before"}
-    if not wrong and (voice.get("timelock_recovery") or {}).get("as_it_was") and end["left"].startswith(WAS_PUT_BACK):
-        return {"left": f"{WAS_PUT_BACK}: the service runs as before{end['left'][len(WAS_PUT_BACK) :]}"}
+    if_serving = (voice.get("timelock_recovery") or {}).get("words_if_serving")
+    if not wrong and if_serving and "timelock_first_attempt" not in voice:
+        return {"left": if_serving}
     return {}
 
 
@@ -201,7 +209,7 @@ def _elsewhere(service: ServicePlan, now: ServicePlan, was_moved: bool) -> Refus
     """Why the service is not where its steps have left it. One whose store cannot be read is not known to be."""
     status = status_of(now)
     if status["alarming"] or now.store is None:
-        return Refusal(**status["first"])
+        return Refusal.of(status["first"])
     on_timelock = service.store != ACTIVE if service.todo == GO_BACK else service.todo not in (REVERSE, REHEARSE)
     is_there = now.migrated and now.namespace == _namespace(service) if on_timelock else _is_embedded(now)
     if is_there or not was_moved or None in now.modes.values():
@@ -370,8 +378,8 @@ def as_text(number: int | None) -> str | None:
 
 def _describe_closed(end: dict, now: ServicePlan | None) -> list[str]:
     """Return the sentences on a store that a rollback has left closed."""
-    notes = now.notes if now and (end["outcome"] == REVERSED or end["turned_back"]) else ()
-    lines = [f"{note}." for note in notes if note.startswith(CLOSED)]
+    notes = now.noted if now and (end["outcome"] == REVERSED or end["turned_back"]) else ()
+    lines = [f"{note.found}." for note in notes if note.concerns == CLOSED_STORE]
     return [*lines, _NOT_OPENED] if lines and end["already"] else lines
 
 

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from ...findings import note
 from ...refusal import Refusal
 from ..checks import store_checks
 from ..checks.record_checks import check_no_other_procedure
@@ -64,7 +65,7 @@ def _data(service: Service) -> str | None:
     return None
 
 
-NOTE = (
+IS_NEW = note(
     "new, as the inventory says, and its store is empty: there is nothing to hand over. Give its nodes the"
     " configuration for TimeLock before their first start."
 )

@@ -10,6 +10,7 @@ from dataclasses import replace
 
 from ...bound import ACTIVE
 from ...client_config.reading import LEADER
+from ...findings import Finding, note
 from ...refusal import Refusal
 from ..checks import reach_checks, timelock_checks
 from ..checks.configuration_checks import GIVE_IT_THEIRS
@@ -48,9 +49,9 @@ def _is_beyond(service: Service) -> bool:
     return service.state != ACTIVE or bool(service.on_timelock) or record.client_may_migrate
 
 
-def note_left_alone(_service: Service, planned: Course) -> list[str]:
+def note_left_alone(_service: Service, planned: Course) -> list[Finding]:
     """A note on a service that is in the middle of another run."""
-    return ["another run has begun with it: run what status.yml names"] if planned.todo == LEFT_ALONE else []
+    return [note("another run has begun with it: run what status.yml names")] if planned.todo == LEFT_ALONE else []
 
 
 def check_node_to_spare(service: Service, planned: Course) -> list[Refusal]:

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from ...bound import ACTIVE
+from ...findings import note
 from ...refusal import Refusal
 from ..checks import (
     configuration_checks,
@@ -120,8 +121,10 @@ def new_namespace(service: Service, course: Course) -> list:
     unseen = [name for name, namespace in namespaces.items() if namespace is None]
     if unseen and course.todo != NOTHING:
         found.append(
-            f"{target} was not compared with the namespaces of {len(unseen)} services that nobody looked at: "
-            "see in a status of all services that it is none of theirs"
+            note(
+                f"{target} was not compared with the namespaces of {len(unseen)} services that nobody looked at: "
+                "see in a status of all services that it is none of theirs"
+            )
         )
     shared = [name for name, namespace in namespaces.items() if target and namespace == target]
     if shared:

@@ -11,7 +11,7 @@ from dataclasses import replace
 from ...bound import ACTIVE, out_of_range, parse_number
 from ...client_config.reversal import refuse_new_login
 from ...client_config.versions import parse_version
-from ...look import fault_of
+from ...findings import note, note_accepted
 from ...refusal import Refusal
 from ..checks import (
     configuration_checks,
@@ -108,7 +108,7 @@ def check_one_timestamp_service(service: Service, course: Course) -> list[Refusa
 
 def is_back(service: Service) -> bool:
     """Whether an earlier run has taken the service back, and it still uses embedded timestamps."""
-    ended = service.record.document.get("outcome") == REVERSED and not service.record.unfinished
+    ended = service.record.outcome == REVERSED and not service.record.unfinished
     return ended and service.state == ACTIVE and not service.on_timelock
 
 
@@ -176,8 +176,10 @@ def _old_configuration(service: Service, course: Course) -> list:
         found.append(Refusal("node-unreachable", said))
     elif needed > count:
         found.append(
-            f"{count} of {needed} nodes that elect a leader are there: none will serve before "
-            "its leader block is changed, see 'A node is gone for good' in the runbook"
+            note(
+                f"{count} of {needed} nodes that elect a leader are there: none will serve before "
+                "its leader block is changed, see 'A node is gone for good' in the runbook"
+            )
         )
     for node in service.read if _count_nodes(service) > 1 else []:
         version = node.config.get("version")
@@ -193,9 +195,9 @@ def _old_configuration(service: Service, course: Course) -> list:
 def _logins_that_would_stay(service: Service, course: Course) -> list[Refusal]:
     """Return what a look for the rollback would refuse. The status weighs a rollback without such a look."""
     new = (service.store.get("fence") or {}).get("new")
-    nodes = [node for node in service.read if node.name not in course.left_out and not node.facts["problems"]]
+    nodes = [node for node in service.read if node.name not in course.left_out and not node.problems]
     return [
-        node.refusal(fault_of(refuse_new_login(new)))
+        node.refusal(refuse_new_login(new))
         for node in nodes
         if new and node.own_mode == TIMELOCK and node.config["login"] == new and not node.config["former"]
     ]
@@ -275,8 +277,8 @@ def _number(service: Service) -> list:
         found = f"timelock_highest_issued is {number}, which is too low: {', '.join(above)}."
         return [Refusal("reverse-timelock-lost", found, _NAME_IT)]
     if proved_highest(service):
-        return [f"no node has had a timestamp of TimeLock: nothing above {number - 1} was given out"]
-    return [f"accepted unproven (timelock_lost): TimeLock never gave out more than {number}"]
+        return [note(f"no node has had a timestamp of TimeLock: nothing above {number - 1} was given out")]
+    return [note_accepted("timelock_lost", f"TimeLock never gave out more than {number}")]
 
 
 _NAME_IT = "Set timelock_highest_issued to a number that no timestamp exceeds: see 'TimeLock is lost' in the runbook."

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from ...addresses import AddressSet, split
+from ...findings import Finding, note
 from ...refusal import Refusal
 from ...stores.clients.messages import AWAIT_THE_LOCK, advice, describe_lock_holders, ignore_entries, named_like_nodes
 from ...stores.clients.poolers import without_spare_poolers
@@ -69,7 +70,7 @@ def blocking_sessions(service: Service, course: Course) -> InTheWay:
     return {what: [one for one in ones if not _may_be_ended(service, one)] for what, ones in found.items()}
 
 
-def note_other_sessions(service: Service, course: Course) -> list[str]:
+def note_other_sessions(service: Service, course: Course) -> list[Finding]:
     """Notes on sessions and locks of others. They may be gone by the service's turn, so the plan does not refuse."""
     if not _goes_down(service, course):
         return []
@@ -86,10 +87,10 @@ def note_other_sessions(service: Service, course: Course) -> list[str]:
     if locks:
         said = f"a lock on the timestamp table must be gone before the outage: {describe_lock_holders(locks)}."
         found.append(f"{said} {AWAIT_THE_LOCK}")
-    return found
+    return [note(text) for text in found]
 
 
-def note_ignored_sessions(service: Service, course: Course) -> list[str]:
+def note_ignored_sessions(service: Service, course: Course) -> list[Finding]:
     """Notes on all that the inventory takes out of the proof that no client is left."""
     if course.todo not in MOVES:
         return []
@@ -103,7 +104,7 @@ def note_ignored_sessions(service: Service, course: Course) -> list[str]:
         )
     if known and service.store["view"]["kind"] != STORE:
         found.append(f"ignored (timelock_kvs_known_clients): every connection from {', '.join(known)}")
-    return found
+    return [note(text) for text in found]
 
 
 def _goes_down(service: Service, course: Course) -> bool:

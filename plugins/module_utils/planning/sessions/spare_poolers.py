@@ -16,6 +16,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from ...addresses import joined, split
+from ...findings import NO_ANSWER, WHOLE_FLEET, Finding, note, note_unchecked
 from ...refusal import Refusal
 from ...route import current_route
 from ...stores.clients.pgbouncer import Console
@@ -23,7 +24,6 @@ from ...stores.clients.poolers import GROUP, PGBOUNCER, HostProbe, Pooler, Poole
 from ...stores.clients.sessions import HOSTS, View, behind, with_spare_lists
 from ...stores.postgres.parameters import hosts_of
 from ...stores.session_names import Session
-from ..checks.reach_checks import NOT_CHECKED
 from ..course import MIGRATE, MOVES, Course
 from ..facts import Service
 from ..grouping import abbreviate_names
@@ -34,9 +34,10 @@ from ..store_look import StoreLook, will_be_fenced
 from .route import Asked, End, configured_ports, connections, end_of, local_ends_of
 
 VARIABLE = "timelock_kvs_poolers"
-UNNAMED = (
-    f"{NOT_CHECKED}whether a forgotten node idles behind a pooler that the inventory does not name. A fence"
-    f" (atlasdb_kvs_new_login) shuts out every such node; a pooler in {VARIABLE} is asked"
+UNNAMED = note_unchecked(
+    "whether a forgotten node idles behind a pooler that the inventory does not name. A fence"
+    f" (atlasdb_kvs_new_login) shuts out every such node; a pooler in {VARIABLE} is asked",
+    WHOLE_FLEET,
 )
 
 _POOLING = (PGBOUNCER, "pgpool", "odyssey", "pgcat")
@@ -175,7 +176,7 @@ class SparePoolers:
                 )
             except Refusal as refusal:
                 self._answers[server] = refusal
-                if "timeout expired" in refusal.found:
+                if refusal.concerns == NO_ANSWER:
                     self._fleet.silent[server] = refusal
         return self._answers[server]
 
@@ -232,7 +233,7 @@ def _console_of(probe: HostProbe, ports: Sequence[int]) -> str | None:
     return None
 
 
-def note_spare_poolers(service: Service, course: Course) -> list[str]:
+def note_spare_poolers(service: Service, course: Course) -> list[Finding]:
     """Notes on the spare poolers that are asked, and on those that nobody asks."""
     is_fenced = will_be_fenced(service.store, service.request.direction)
     if "server" not in service.store or is_fenced or not course.stop or course.todo not in MOVES:
@@ -241,12 +242,14 @@ def note_spare_poolers(service: Service, course: Course) -> list[str]:
     spare, unasked = view.get("pooler", {}).get("spare", {}), view.get("unasked", [])
     asked = [f"{host}:{port}" for host, ports in spare.get("ports", {}).items() for port in ports]
     asked += spare.get("consoles", [])
-    found = [f"its clients are also looked for at the pooler {abbreviate_names(asked)}"] if asked else []
+    found = [note(f"its clients are also looked for at the pooler {abbreviate_names(asked)}")] if asked else []
     if unasked:
         fence = ", or put up a fence (atlasdb_kvs_new_login)" if service.request.direction == MIGRATE else ""
         found.append(
-            f"{NOT_CHECKED}whether a forgotten node idles behind the pooler at {abbreviate_names(unasked)}"
-            f" ({GROUP}), which serves others too, or could not be seen. If it leads to this database, name it in"
-            f" {VARIABLE}{fence}"
+            note_unchecked(
+                f"whether a forgotten node idles behind the pooler at {abbreviate_names(unasked)}"
+                f" ({GROUP}), which serves others too, or could not be seen. If it leads to this database, name it in"
+                f" {VARIABLE}{fence}"
+            )
         )
     return found + ([UNNAMED] if course.todo == MIGRATE else [])

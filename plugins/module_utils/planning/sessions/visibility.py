@@ -13,6 +13,7 @@ from collections.abc import Sequence
 from typing import Callable, Mapping
 
 from ...addresses import AddressSet, Endpoints, split
+from ...findings import Finding, note
 from ...refusal import Refusal
 from ...stores.clients.poolers import GROUP, is_loopback, ports_of, without_spare_poolers
 from ...stores.clients.sessions import HOSTS, NODES, STORE, View, strangers
@@ -23,7 +24,7 @@ from ..facts import Findings, Service
 from ..nodes import Node
 from ..plan_file import KeptPlan, kept_service
 from ..service_plan import Seen, ServicePlan, StoreClient
-from ..store_look import Stores, asks_for_fence
+from ..store_look import Stores, asks_for_fence, replication_of
 from . import spare_poolers
 from .others import at_the_database, check_no_node_is_ignored, is_postgres, note_ignored_sessions, note_other_sessions
 from .pods import addresses_of_pods, shows_each_pod
@@ -90,11 +91,11 @@ def unidentified_clients(clients: Mapping[str, StoreClient], service: str) -> li
     return [name for name in unread if not own or clients[name]["keyspace"] in (None, own)]
 
 
-def note_overlooked_clients(view: View, names: list[str]) -> str | None:
+def note_overlooked_clients(view: View, names: list[str]) -> Finding | None:
     """A note that a ``view`` of only the service's own hosts cannot see the unidentified services ``names``."""
     if not names or view.get("kind") != NODES:
         return None
-    return (
+    return note(
         f"nobody has read which keyspace {', '.join(names)} uses, and without cassandra_nodes nobody sees whether it"
         " has a session: see a plan of all services"
     )
@@ -121,25 +122,28 @@ def check_sessions_visible(service: Service, course: Course) -> Findings:
     unprovable = _unprovable(service, course) if not hiding else [] if hard else [hiding]
     notes = (_behind, note_other_sessions, note_ignored_sessions, spare_poolers.note_spare_poolers)
     found = [*hard, *map(service.request.unless_accepted, unprovable), *_strange(service, course)]
-    return [*found, *(note for noted in notes for note in noted(service, course))]
+    return [*found, *(finding for check in notes for finding in check(service, course))]
 
 
-def _behind(service: Service, course: Course) -> list[str]:
+def _behind(service: Service, course: Course) -> list[Finding]:
     """A note on what proves that no client is left, if the database does not show the nodes' own connections."""
     if not course.stop or course.todo not in MOVES or not service.store.get("shown"):
         return []
     pooler = without_spare_poolers(service.store["view"].get("pooler"))
     if not pooler:
-        return ["the database shows the nodes under another address, with a session for each of their connections"]
+        found = "the database shows the nodes under another address, with a session for each of their connections"
+        return [note(found)]
     if "consoles" in pooler:
-        return [f"behind a pooler: its clients are looked for in its list at {', '.join(pooler['consoles'])}"]
+        return [note(f"behind a pooler: its clients are looked for in its list at {', '.join(pooler['consoles'])}")]
     if pooler["ports"]:
-        return [f"behind a pooler: its clients are looked for on {', '.join(pooler['ports'])}"]
+        return [note(f"behind a pooler: its clients are looked for on {', '.join(pooler['ports'])}")]
     if service.request.direction == MIGRATE:
-        return ["behind a pooler: its clients are not looked for, since the fence shuts them all out"]
+        return [note("behind a pooler: its clients are not looked for, since the fence shuts them all out")]
     return [
-        "behind a pooler: its clients are not looked for, and only a namespace that stays quiet for"
-        f" timelock_idle_seconds shows that none is left. With its hosts in {GROUP} they would be"
+        note(
+            "behind a pooler: its clients are not looked for, and only a namespace that stays quiet for"
+            f" timelock_idle_seconds shows that none is left. With its hosts in {GROUP} they would be"
+        )
     ]
 
 
@@ -188,9 +192,9 @@ def _not_shown(service: Service, hidden: list[str]) -> Refusal:
     """The refusal for nodes that are missing from the view, with the one thing that would show them."""
     who, kind = ", ".join(hidden), STORE if is_postgres(service) else _kind(service)
     entries = sorted({end for name in hidden for end in service.store.get("through", {}).get(name, [])})
-    ending = [one for one in service.store.get("replication") or [] if one["concerns"] == IDLE_SESSIONS]
+    ending = [one for one in replication_of(service.store) if one.concerns == IDLE_SESSIONS]
     if ending and not entries:
-        return Refusal("probe-blind", f"The store shows no session of {who}. {ending[0]['found']}", ending[0]["do"])
+        return Refusal("probe-blind", f"The store shows no session of {who}. {ending[0].found}", ending[0].do)
     if any(node.workload for node in service.nodes if node.name in hidden):
         return _pods_not_shown(service, who, kind)
     if not entries:

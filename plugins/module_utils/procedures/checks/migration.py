@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from typing import cast
 
 from ...bound import ACTIVE, INVALIDATED
+from ...findings import NAMED_NODE
 from ...identity import later_identity
 from ...planning.ansible_errors import advice_for, become_silence
 from ...planning.checks import manual_migration
@@ -78,9 +79,6 @@ def require_succeeded(nodes: Sequence[str], results: Sequence[Result]) -> None:
             raise failure
 
 
-_AFTER_ITS_NAME = (": ", " cannot be ", " could not be ", " would not start")
-
-
 def why_failed(node: str, result: Result) -> Refusal | None:
     """Why a task has not succeeded on ``node``, in words that name it; None if it has."""
     if not result or result.get("skipped"):
@@ -96,8 +94,7 @@ def why_failed(node: str, result: Result) -> Refusal | None:
     if result.get("cause_kind"):
         found, cause = (f"{node}: {result[key]}" for key in ("found", "cause"))
         return FailedStart(result["code"], found, result["do"], result["cause_kind"], cause)
-    is_named = result["found"].startswith(tuple(f"{node}{then}" for then in _AFTER_ITS_NAME))
-    return Refusal(result["code"], result["found"] if is_named else f"{node}: {result['found']}", result["do"])
+    return Refusal.of(result, before="" if result.get("concerns") == NAMED_NODE else f"{node}: ")
 
 
 def hooks_undone(nodes: Sequence[str], starts: Sequence[Result]) -> list[str]:

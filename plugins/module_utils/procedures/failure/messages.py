@@ -44,11 +44,13 @@ def describe_left(state: str, nodes: Sequence[str], stops: Sequence[Result], res
     returns: Iterable[tuple] = zip_longest(nodes, results, stops, fillvalue={})
     failed = [f"{node}: {why}" for node, result, stop in returns if (why := _not_put_back(result, stop))]
     undone = [one for one in map(hook_undone, nodes, (result or _LOST for result in results)) if one]
-    message = WAS_PUT_BACK + (f", except {'; '.join(failed)}" if failed else "")
+    remark = f", except {'; '.join(failed)}" if failed else ""
     if undone:
-        message += f"{'. And' if failed else ', but'} atlasdb_after_start_tasks failed on {'; '.join(undone)}"
-        message += ": do by hand what they do"
-    return Recovery(way=state, as_it_was=not failed, words=printable(message))
+        remark += f"{'. And' if failed else ', but'} atlasdb_after_start_tasks failed on {'; '.join(undone)}"
+        remark += ": do by hand what they do"
+    if_serving = None if failed else printable(f"{WAS_PUT_BACK}: the service runs as before{remark}")
+    words = printable(WAS_PUT_BACK + remark)
+    return Recovery(way=state, as_it_was=not failed, words=words, words_if_serving=if_serving)
 
 
 def _not_put_back(result: Result, stop: Result) -> str | None:

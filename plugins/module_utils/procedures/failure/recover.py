@@ -13,7 +13,7 @@ from ...bound import ACTIVE
 from ...operations.timestamp_info import timestamp_info
 from ...operations.timestamp_restore import timestamp_restore
 from ...planning.checks.second_service import has_moved_since_stop, refuse_second_service
-from ...planning.course import MIGRATE, NEW_LIST
+from ...planning.course import MIGRATE, NEW_LIST, WAS_LEFT_HELD, WAS_PUT_BACK
 from ...planning.node_state import DOWN, states_of
 from ...planning.nodes import HELD
 from ...planning.starts import UNKNOWN
@@ -110,6 +110,7 @@ def record_recovery(caller: Coordinator, inputs: StepInput) -> Recovery:
         if context.direction == NEW_LIST:
             if inputs.plan.absent and state == RESTORE:
                 left.words = f"no node that served was stopped, since {', '.join(inputs.plan.absent)} is missing"
+                left.words_if_serving = None
             if state == RESTORE:
                 release(caller, context, {})
         elif state == HALF_RENAMED and not decision.turns_back and _all_are_switched(inputs):
@@ -117,6 +118,8 @@ def record_recovery(caller: Coordinator, inputs: StepInput) -> Recovery:
             record_end(caller, inputs, inputs.read_back)
         elif decision.way in _RECORDED or (context.direction != MIGRATE and decision.way != UNTOUCHED):
             changes: Document = {"unfinished": not left.as_it_was, "outcome": left.words}
+            changes["outcome_kind"] = WAS_PUT_BACK if state == RESTORE else WAS_LEFT_HELD
+            changes["outcome_kind_of"] = left.words
             # The run tells no further node to start, so those that it has not told are still held and gone.
             has_tried = inputs.failure.step in FIRST_STARTS and decision.way != RESTORE
             changes.update(sides_to_record(inputs) if has_tried else {})

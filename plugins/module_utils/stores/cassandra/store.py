@@ -10,6 +10,7 @@ import re
 import time
 
 from ...bound import ABSENT, ACTIVE, AMBIGUOUS, INVALIDATED, StoreState
+from ...findings import Finding
 from ...identity import Identity
 from ...proofs import Guard
 from ...refusal import Refusal
@@ -24,12 +25,12 @@ from ..bound_changes import (
 )
 from ..interface import (
     INVALIDATE,
+    MANUAL_BACKUP,
     OPEN,
     PUNCH_TABLE,
     RESTORE,
     STORE_AWAY,
     Change,
-    Finding,
     LoginChange,
     LoginState,
     Obstacle,
@@ -88,7 +89,7 @@ class CassandraStore(Store):
     def corroboration(self) -> list:
         manual = cassandra_row.decode(self._look()[1].manual)
         punched = cassandra_punch.highest(self._connection, self._keyspace)
-        witnesses = (("column 0x7472 of the timestamp table", manual), (PUNCH_TABLE, punched))
+        witnesses = ((MANUAL_BACKUP, manual), (PUNCH_TABLE, punched))
         return [{"source": source, "number": number} for source, number in witnesses if number is not None]
 
     def rows_at(self, times: list, count: int) -> list:

@@ -15,10 +15,11 @@ import struct
 import time
 from collections.abc import Sequence
 
+from ...findings import NOT_CHECKED, UNCHECKED, Finding
 from ...printable import brief
 from ...refusal import Refusal
 from ...route import current_route
-from ..interface import ANY_RUN, Finding
+from ..interface import ANY_RUN
 from .connection import ANSWER_SECONDS, CQL_PORT, THRIFT_PORT, CassandraConnection
 
 CONNECT_SECONDS = 2
@@ -50,9 +51,9 @@ def check_same_cluster(connection: CassandraConnection, hosts: Sequence[str], po
             f" uses, is {other}.",
             "Give the CQL port of the service's cluster (its native_transport_port) as port in atlasdb_kvs_overrides.",
         )
-    found = f"not checked: whether Thrift on port {port} and CQL on port {connection.port} are one cluster: {why}."
+    found = f"{NOT_CHECKED}whether Thrift on port {port} and CQL on port {connection.port} are one cluster: {why}."
     do = "If these hosts have several clusters, see that port in atlasdb_kvs_overrides is that of the service's."
-    return [] if (connection.port, port) == (CQL_PORT, THRIFT_PORT) else [Finding(ANY_RUN, found, do)]
+    return [] if (connection.port, port) == (CQL_PORT, THRIFT_PORT) else [Finding("", found, do, UNCHECKED, ANY_RUN)]
 
 
 def _by_cql(connection: CassandraConnection) -> tuple[str, set[str]]:

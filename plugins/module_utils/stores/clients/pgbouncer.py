@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from ...addresses import spelled
 from ...arguments import Kvs
+from ...findings import NO_ANSWER
 from ...printable import brief
 from ...refusal import Refusal
 from ..postgres.connection import patience
@@ -72,11 +73,12 @@ def _shown(kvs: Kvs, server: str, *lists: str) -> list[list[DictRow]]:
             found = f"The PgBouncer at {server} does not let the login {kvs['user']} read its lists."
             do = f"Add {kvs['user']} to stats_users in the settings of that PgBouncer, and reload it."
             raise Refusal("kvs-denied", found, do) from None
-        raise _useless(server, brief(said.replace(kvs["password"], "***") if kvs.get("password") else said)) from None
+        why = brief(said.replace(kvs["password"], "***") if kvs.get("password") else said)
+        raise _useless(server, why, NO_ANSWER if "timeout expired" in said else "") from None
 
 
-def _useless(server: str, why: str) -> Refusal:
-    return Refusal("kvs-unreachable", f"The pooler at {server} gives no list of its clients: {why}.")
+def _useless(server: str, why: str, concerns: str = "") -> Refusal:
+    return Refusal("kvs-unreachable", f"The pooler at {server} gives no list of its clients: {why}.", concerns=concerns)
 
 
 def _since(client: DictRow) -> datetime:

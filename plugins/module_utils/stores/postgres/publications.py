@@ -14,7 +14,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from ..interface import ANY_RUN, THE_STORE, WAY_BACK, Finding
+from ...findings import NOTE, Finding
+from ..interface import ANY_RUN, THE_STORE, WAY_BACK
 from . import record as postgres_record
 from .table import LEGACY, LIVE
 from .withheld import rows_of
@@ -131,29 +132,31 @@ def findings(cursor: Cursor, oid: int | None, is_empty: bool = False) -> list[Fi
     do += f" Then on the publisher run: {'; '.join(on_publisher)}." if on_publisher else ""
     if of_record and not record and slots:
         found = f"The publication {_names(of_record)} would send the new table {_RECORD}"
-        return [Finding(ANY_RUN, f"{found} to {_subscribers(list(slots))}, which stops without it.", do, PUBLISHED)]
+        found += f" to {_subscribers(list(slots))}, which stops without it."
+        return [Finding(PUBLISHED, found, do, concerns=ANY_RUN)]
     said = []
     idle = [slot for slot in unprepared if not slots[slot]]
     if of_record and idle:
         found = f"{_RECORD} is published, and {_subscribers(idle)} is not connected."
-        said.append(Finding(THE_STORE, f"{found} It has stopped if it lacks that table.", do))
+        said.append(Finding("", f"{found} It has stopped if it lacks that table.", do, NOTE, THE_STORE))
     if table and of_table and unprepared:
         found = (
             f"The publication {_names(of_table)} sends {table.name} to {_subscribers(unprepared)}. In a rollback its"
             f" rows have the columns {LIVE} and {LEGACY}, and a subscriber stops without both."
         )
-        said.append(Finding(WAY_BACK, found, do, PUBLISHED))
+        said.append(Finding(PUBLISHED, found, do, concerns=WAY_BACK))
     if of_record and not record and not slots:
         found = f"The publication {_names(of_record)} has no subscriber at this server. One of a standby is not seen."
-        said.append(Finding(ANY_RUN, f"{found} If there is one, it needs the table {_RECORD}.", do))
+        said.append(Finding("", f"{found} If there is one, it needs the table {_RECORD}.", do, NOTE, ANY_RUN))
     return said + (_of_identity(table) if table and table.refuses_updates else [])
 
 
 def _of_identity(table: _Table) -> list[Finding]:
     found = f"{table.name} is published without a replica identity, so that no embedded service can raise its bound."
     if table.unlist_columns:
-        return [Finding(WAY_BACK, found, f"Run: {'; '.join([*table.unlist_columns, table.identify])}.", PUBLISHED)]
-    return [Finding(ANY_RUN, found, f"A run that needs the bound fixes that itself: {table.identify}.")]
+        do = f"Run: {'; '.join([*table.unlist_columns, table.identify])}."
+        return [Finding(PUBLISHED, found, do, concerns=WAY_BACK)]
+    return [Finding("", found, f"A run that needs the bound fixes that itself: {table.identify}.", NOTE, ANY_RUN)]
 
 
 def _slots(cursor: Cursor) -> dict[str, bool]:

@@ -13,7 +13,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from ..interface import BOUND_CHANGE, Finding
+from ...findings import NOTE, Finding
+from ..interface import BOUND_CHANGE
 from . import publications as postgres_publications
 from .connection import ANSWER_SECONDS, as_itself
 from .standbys import Standbys, read_standbys
@@ -63,7 +64,7 @@ def findings(cursor: Cursor, place: Place, name: str) -> list[Finding]:
         f" A run takes the same lock for {statement}, in step 1 if the bound is live."
         for statement in postgres_publications.before_update(cursor, place.oid)
     )
-    return [Finding(BOUND_CHANGE, found, do)]
+    return [Finding("", found, do, NOTE, BOUND_CHANGE)]
 
 
 def _read_as_login(cursor: Cursor) -> Standbys:

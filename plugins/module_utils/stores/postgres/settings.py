@@ -8,7 +8,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from ..interface import ANY_RUN, IDLE_SESSIONS, REJECTED, Finding
+from ...findings import NOTE, Finding
+from ..interface import ANY_RUN, IDLE_SESSIONS, REJECTED
 from .withheld import rows_of
 
 if TYPE_CHECKING:
@@ -55,7 +56,7 @@ def findings(cursor: Cursor, login: str, own: dict[str, str]) -> list[Finding]:
             " A node that is stopped would not start again."
         )
         do = "Free space if that is the cause, and have the setting turned off."
-        said.append(Finding(ANY_RUN, found, do, REJECTED))
+        said.append(Finding(REJECTED, found, do, concerns=ANY_RUN))
     if any(digit in idle for digit in "123456789"):
         found = (
             f"The database ends idle sessions of the login {login} after {idle}{'ms' if idle.isdecimal() else ''}"
@@ -66,5 +67,5 @@ def findings(cursor: Cursor, login: str, own: dict[str, str]) -> list[Finding]:
             f"For the time of the run, set: ALTER ROLE {role} IN DATABASE {database} SET {_IDLE} = 0. That counts for"
             " new sessions, so wait until each node has opened one."
         )
-        said.append(Finding(IDLE_SESSIONS, found, do))
+        said.append(Finding("", found, do, NOTE, IDLE_SESSIONS))
     return said

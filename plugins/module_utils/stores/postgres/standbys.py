@@ -14,7 +14,8 @@ import re
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from ..interface import ANY_RUN, Finding, Standby
+from ...findings import NOT_CHECKED, UNCHECKED, Finding
+from ..interface import ANY_RUN, Standby
 from .withheld import POSITION, rows_of, value_of
 
 if TYPE_CHECKING:
@@ -109,11 +110,11 @@ class Standbys:
         """What a plan must say of the standbys."""
         away = self.away()
         if away:
-            return [Finding(ANY_RUN, away, code=AWAY)]
+            return [Finding(AWAY, away, concerns=ANY_RUN)]
         hidden = ", ".join(one.name for one in self.having(self.position) if one.has_it is None)
-        found = f"not checked: whether a change of the bound reaches the standby {hidden}."
+        found = f"{NOT_CHECKED}whether a change of the bound reaches the standby {hidden}."
         do = f"The run can wait for it after: GRANT pg_read_all_stats TO {self.login}."
-        return [Finding(ANY_RUN, found, do)] if hidden and self.position is not None else []
+        return [Finding("", found, do, UNCHECKED, ANY_RUN)] if hidden and self.position is not None else []
 
 
 def read_standbys(cursor: Cursor) -> Standbys:

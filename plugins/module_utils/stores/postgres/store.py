@@ -9,6 +9,7 @@ from __future__ import annotations
 import time
 
 from ...bound import ACTIVE, INVALIDATED, StoreState
+from ...findings import Finding
 from ...identity import Identity
 from ...proofs import Guard
 from ...refusal import Refusal
@@ -26,7 +27,6 @@ from ..interface import (
     PUNCH_TABLE,
     Change,
     FateUnknown,
-    Finding,
     LoginChange,
     LoginState,
     Obstacle,
@@ -284,7 +284,7 @@ class PostgresStore(Store):
         def work(cursor) -> Record:
             place = self._place(cursor)
             for finding in [] if postgres_record.oid(cursor) else postgres_publications.findings(cursor, place.oid):
-                if finding.code and finding.concerns == ANY_RUN:
+                if finding.refuses and finding.concerns == ANY_RUN:
                     raise Refusal(finding.code, finding.found, finding.do)
             key = self._record_key(place)
             record = postgres_record.take_lock(cursor, key, holder, service, take_over, above, planned, claim)

@@ -15,6 +15,7 @@ from contextlib import suppress
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from ...bound import INVALIDATED
+from ...findings import NOTE, Finding
 from ...printable import brief
 from ...refusal import Refusal
 from ..interface import (
@@ -26,7 +27,6 @@ from ..interface import (
     RESTORE,
     SHUT_OUT,
     STORE_AWAY,
-    Finding,
     Obstacle,
     Trial,
     Untried,
@@ -182,4 +182,4 @@ def findings(cursor: Cursor, oid: int | None) -> list[Finding]:
             " For the standbys' sake it uses a copy of the table, which misses the table's own triggers and those that"
             " go by its name: see that these allow the statements."
         )
-    return [Finding(ANY_RUN, f"The run's statements may set off {brief(names)}.", do)]
+    return [Finding("", f"The run's statements may set off {brief(names)}.", do, NOTE, ANY_RUN)]

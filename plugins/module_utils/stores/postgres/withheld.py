@@ -12,7 +12,8 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
-from ..interface import ANY_RUN, Finding
+from ...findings import NOT_CHECKED, UNCHECKED, Finding
+from ..interface import ANY_RUN
 
 if TYPE_CHECKING:
     from psycopg import Cursor
@@ -101,5 +102,6 @@ def findings(cursor: Cursor) -> list[Finding]:
     for (unseen, then), needs in _UNSEEN.items():
         names = ", ".join(name for name, statement in needs.items() if statement in refused)
         if names:
-            found.append(Finding(ANY_RUN, f"not checked: {unseen}, since the database withholds {names}.", f"{then}."))
+            said = f"{NOT_CHECKED}{unseen}, since the database withholds {names}."
+            found.append(Finding("", said, f"{then}.", UNCHECKED, ANY_RUN))
     return found

@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import Finding
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.route import (
     Route,
@@ -44,7 +45,7 @@ class Detour(Route):
         return ["10.1.0.7"]
 
     def hindrance(self, host, port):
-        return ("gate has no way there.", "Give it one.") if host == "db-2" else None
+        return Finding("", "gate has no way there.", "Give it one.") if host == "db-2" else None
 
 
 def test_a_database_keeps_its_names_and_is_connected_to_where_the_way_begins():

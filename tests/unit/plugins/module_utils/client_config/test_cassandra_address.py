@@ -8,6 +8,7 @@ import re
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.problems import pairs
 
 SERVERS = "    servers:\n      - cassandra1:9160\n"
 KVS = {
@@ -54,7 +55,7 @@ def test_before_0_159_1_cql_had_a_port_of_its_own_and_no_hosts(cassandra):
     text = cassandra.replace(SERVERS, servers)
     kvs = read_config(text, version="0.159.0").kvs
     assert (kvs["hosts"], kvs["port"], kvs["thrift_port"]) == (["a", "b"], 9043, 9161)
-    problems = read_config(text, version="0.159.1").problems
+    problems = pairs(read_config(text, version="0.159.1"))
     assert ("config-invalid", "keyValueService has no servers (line 3 of the file).") in problems
 
 
@@ -83,14 +84,14 @@ def test_without_a_keyspace_the_namespace_is_its_name(cassandra):
 
 def test_a_namespace_that_names_the_keyspace_and_is_a_placeholder_is_all_that_is_missing(cassandra):
     text = cassandra.replace("    keyspace: myapp\n", "") + "  namespace: ${NAME}\n"
-    ((code, found),) = read_config(text).problems
+    ((code, found),) = pairs(read_config(text))
     assert (code, "namespace" in found) == ("config-secret-encrypted", True)
     assert read_config(text, overrides={"namespace": "myapp"}).kvs == KVS
 
 
 def test_a_keyspace_that_only_the_service_can_resolve_is_given(cassandra):
     text = cassandra.replace("keyspace: myapp", "keyspace: ${KEYSPACE}")
-    assert {code for code, _found in read_config(text).problems} == {"config-secret-encrypted"}
+    assert {problem.code for problem in read_config(text).problems} == {"config-secret-encrypted"}
     config = read_config(text, overrides={"keyspace": "myapp"})
     assert (config.problems, config.namespace, config.kvs) == ([], "myapp", KVS)
 
@@ -132,7 +133,7 @@ def test_a_key_that_may_lead_elsewhere_is_named_until_it_is_settled(cassandra, k
     text = re.sub(f"(?m)^    {key}:\n(?:      .*\n)+", "", cassandra) + f"    {key}: {value}\n"
     config = read_config(text, version=version)
     assert config.kvs is None
-    assert [key in found for _code, found in config.problems] == [True]
+    assert [key in problem.found for problem in config.problems] == [True]
     given = {"hosts": ["c"], "port": 9042}
     settled = read_config(text, version=version, overrides={key: given[key] for key in settled_by})
     assert bool(settled.problems) is not bool(settled_by)
@@ -174,7 +175,7 @@ def test_addresses_that_only_the_controller_knows_are_given_by_overrides(cassand
 
 
 def test_hosts_are_given_without_the_port_that_atlasdb_has_there(cassandra):
-    ((code, found),) = read_config(cassandra, overrides={"hosts": ["a", "b:9160"]}).problems
+    ((code, found),) = pairs(read_config(cassandra, overrides={"hosts": ["a", "b:9160"]}))
     assert (code, found) == ("config-invalid", "b:9160 among hosts in atlasdb_kvs_overrides has a port.")
     assert read_config(cassandra, overrides={"hosts": "::1, a"}).kvs["hosts"] == ["::1", "a"]
 
@@ -202,9 +203,9 @@ def test_hosts_are_given_without_the_port_that_atlasdb_has_there(cassandra):
 def test_what_cannot_be_used_is_named(cassandra, before, after, code, words):
     config = read_config(cassandra.replace(before, after))
     assert config.kvs is None
-    assert [found for found, sentence in config.problems if words in sentence] == [code]
+    assert [problem.code for problem in config.problems if words in problem.found] == [code]
 
 
 def test_an_override_of_another_kind_of_store_is_refused(cassandra):
     config = read_config(cassandra, overrides={"database": "x"})
-    assert config.problems == [("config-invalid", "No option of the store is called database.")]
+    assert pairs(config) == [("config-invalid", "No option of the store is called database.")]

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.problems import pairs
 
 STORE = "dw.atlasdb.keyValueService."
 @pytest.mark.parametrize(
@@ -22,7 +23,7 @@ STORE = "dw.atlasdb.keyValueService."
 def test_an_option_that_replaces_a_value_is_named_until_that_is_given(postgres, option, overrides):
     config = read_config(postgres, java_options=[STORE + option])
     assert config.kvs is None
-    assert {STORE + option in found for _code, found in config.problems} == {True}
+    assert {STORE + option in problem.found for problem in config.problems} == {True}
     settled = read_config(postgres, java_options=[STORE + option], overrides=overrides)
     assert settled.problems == []
     assert settled.kvs == read_config(postgres, overrides=overrides).kvs | {"service_user": settled.kvs["service_user"]}
@@ -43,7 +44,7 @@ def test_an_option_that_replaces_a_value_is_named_until_that_is_given(postgres, 
 def test_so_is_one_for_cassandra(cassandra, option, overrides):
     config = read_config(cassandra, java_options=[STORE + option])
     assert config.kvs is None
-    assert {STORE + option in found for _code, found in config.problems} == {True}
+    assert {STORE + option in problem.found for problem in config.problems} == {True}
     settled = read_config(cassandra, java_options=[STORE + option], overrides=overrides)
     assert settled.problems == []
     assert settled.kvs | overrides == settled.kvs
@@ -51,7 +52,7 @@ def test_so_is_one_for_cassandra(cassandra, option, overrides):
 
 def test_one_that_gives_the_url_is_named_with_all_that_a_url_may_decide(postgres):
     option = f"{STORE}connection.url"
-    ((code, found),) = read_config(postgres, java_options=[option]).problems
+    ((code, found),) = pairs(read_config(postgres, java_options=[option]))
     assert (code, found) == ("config-invalid", f"The Java option {option} replaces url in connection.")
     given = {"hosts": ["db-2"], "port": 5434, "database": "other"}
     config = read_config(postgres, java_options=[option], overrides=given)
@@ -64,7 +65,7 @@ def test_one_that_gives_another_namespace_than_the_file_is_not_settled(cassandra
         (postgres, "connection.dbName", {"database": "other"}),
     ):
         config = read_config(text, java_options=[STORE + option], overrides=overrides)
-        assert [code for code, _found in config.problems] == ["config-invalid"]
+        assert [problem.code for problem in config.problems] == ["config-invalid"]
         assert config.kvs is None
 
 
@@ -90,7 +91,7 @@ def test_one_that_gives_another_namespace_than_the_file_is_not_settled(cassandra
 def test_whatever_may_lead_elsewhere_is_named_until_it_is_declared_harmless(postgres, option):
     config = read_config(postgres, java_options=[option])
     assert config.kvs is None
-    assert any(option in found for _code, found in config.problems)
+    assert any(option in problem.found for problem in config.problems)
     settled = read_config(postgres, java_options=[option], harmless_keys=[option])
     assert (settled.problems, settled.harmless_keys) == ([], [option])
     assert settled.kvs == read_config(postgres).kvs
@@ -117,7 +118,7 @@ def test_settings_for_pools_of_databases_are_ordinary_on_cassandra(cassandra):
 def test_the_runtime_block_counts_where_it_is_in_the_same_file(postgres):
     runtime = "runtime:\n  atlasdb:\n    keyValueService: {type: relational, dbPassword: new}\n"
     options = ["dw.runtime.atlasdb.keyValueService.dbPassword"]
-    assert options[0] in read_config(postgres + runtime, java_options=options).problems[0][1]
+    assert options[0] in read_config(postgres + runtime, java_options=options).problems[0].found
     given = read_config(postgres + runtime, java_options=options, overrides={"password": "x"})
     assert (given.problems, given.kvs["password"]) == ([], "x")
     assert not read_config(postgres + runtime, java_options=["dw.runtime.atlasdb.sweep.enabled"]).problems

@@ -9,6 +9,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config import known_keys
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.problems import pairs
 
 RUNTIME = "atlasdb: {keyValueService: {type: relational, dbPassword: new, dbLogin: other}}\n"
 
@@ -26,7 +27,7 @@ def test_an_unknown_key_is_refused_until_it_is_declared_harmless(postgres, befor
     config = read_config(text)
     found = f"The configuration has {key}, a key that the collection does not know"
     line = text[: text.index(f"{key.rpartition('.')[2]}:")].count("\n") + 1
-    assert config.problems == [("config-invalid", f"{found} (line {line} of the file).")]
+    assert pairs(config) == [("config-invalid", f"{found} (line {line} of the file).")]
     assert config.kvs is None and key in config.problems[0].do and known_keys.VARIABLE in config.problems[0].do
     config = read_config(text, harmless_keys=[key, "another"])
     assert (config.problems, config.harmless_keys, config.kvs["database"]) == ([], [key], "orders")
@@ -66,7 +67,7 @@ def test_a_parameter_whose_name_is_a_placeholder_may_be_any(postgres):
 @pytest.mark.parametrize(("indent", "key"), [("  ", "<<"), ("      ", "keyValueService.connection.<<")])
 def test_a_block_that_is_merged_into_another_is_refused_since_atlasdb_does_not_merge(postgres, indent, key):
     text = f"shared: &shared {{namespace: other}}\n{postgres}{indent}<<: *shared\n"
-    ((code, found),) = read_config(text).problems
+    ((code, found),) = pairs(read_config(text))
     assert (code, f" {key}, " in found) == ("config-invalid", True)
     assert read_config(text, harmless_keys=[key]).kvs["database"] == "orders"
 
@@ -75,13 +76,13 @@ def test_a_null_is_a_text_for_old_clients(postgres):
     text = postgres.replace("ddl:\n", "ddl:\n      tablePrefix: null\n")
     for version in (None, "0.107.0"):
         assert read_config(text, version=version).problems == []
-    ((code, found),) = read_config(text, version="0.106.0").problems
+    ((code, found),) = pairs(read_config(text, version="0.106.0"))
     assert (code, found.startswith("keyValueService.ddl.tablePrefix is null")) == ("config-invalid", True)
     assert read_config(text.replace("null", ""), version="0.106.0").problems == []
 
 
 def test_so_is_one_of_the_runtime_configuration(postgres):
-    assert "keyValueService.dbLogin," in read_config(postgres, RUNTIME).problems[0][1]
+    assert "keyValueService.dbLogin," in read_config(postgres, RUNTIME).problems[0].found
     assert read_config(postgres, RUNTIME.replace("relational", "ours")).problems == []
 
 
@@ -89,7 +90,7 @@ def test_so_is_one_of_the_runtime_configuration(postgres):
 def test_a_second_store_is_refused(postgres, name):
     block = f"{name}: {{type: relational}}"
     for files in ((f"{postgres}  {block}\n",), (postgres, f"atlasdb: {{{block}}}\n")):
-        ((code, found),) = read_config(*files).problems
+        ((code, found),) = pairs(read_config(*files))
         assert (code, name in found) == ("config-store-unsupported", True)
 
 
@@ -97,7 +98,7 @@ def test_connections_that_clients_share_may_be_those_of_another_hikari_propertie
     text = postgres.replace("    type: relational\n", "    type: relational\n    sharedResourcesConfig: {}\n")
     assert read_config(text).problems == []
     text += "      hikariProperties: {user: o, password: p}\n"
-    ((code, found),) = read_config(text).problems
+    ((code, found),) = pairs(read_config(text))
     assert (code, "sharedResourcesConfig" in found) == ("config-store-unsupported", True)
     assert read_config(text, harmless_keys=["keyValueService.sharedResourcesConfig"]).kvs["user"] == "o"
 

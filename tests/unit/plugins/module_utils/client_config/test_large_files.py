@@ -104,7 +104,7 @@ def test_a_line_of_a_megabyte_is_searched_once(shape):
     """No count sees into a regular expression. One that began anew at each character would not end today."""
     text = USUAL.replace(*LONG_VALUES[shape])
     config = read_config(text)
-    assert config.store == "relational" or "is not YAML" in config.problems[0][1]
+    assert config.store == "relational" or "is not YAML" in config.problems[0].found
     assert "s3cret" not in mask(text)
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.problems import pairs
 
 VERSION = "0.905.0"
 PLAIN = {
@@ -37,7 +38,7 @@ def different(text, **more):
 def refusal(text, **more):
     config = read(text, **more)
     assert config.kvs is None
-    ((code, found),) = config.problems
+    ((code, found),) = pairs(config)
     return code, found, config.problems[0].do
 
 
@@ -80,7 +81,7 @@ def test_hikari_properties_replace_parameters_and_login(postgres):
     properties = "      hikariProperties: {user: o, password: p, currentSchema: atlas}\n"
     assert different(text + properties) == {"user": "o", "service_user": "o", "password": "p", "search_path": "atlas"}
     config = read(f"{text}      hikariProperties: {{}}\n")
-    assert [found for _code, found in config.problems] == [
+    assert [problem.found for problem in config.problems] == [
         "hikariProperties (line 19 of the file) replaces dbLogin and dbPassword, and has no user.",
         "hikariProperties (line 19 of the file) replaces dbLogin and dbPassword, and has no password.",
     ]
@@ -93,7 +94,7 @@ def test_a_newer_password_of_the_runtime_configuration_brings_dblogin_back(postg
     runtime = "atlasdb: {keyValueService: {type: relational, dbPassword: %s}}\n"
     assert different(text, runtime_text=runtime % "new") == {"password": "new"}
     assert different(text, runtime_text=runtime % "s3cret") == {"user": "o", "service_user": "o", "password": "p"}
-    assert [code for code, _found in read(text, runtime_text=runtime % "'${enc:a}'").problems] == ["config-invalid"]
+    assert [problem.code for problem in read(text, runtime_text=runtime % "'${enc:a}'").problems] == ["config-invalid"]
 
 
 def test_a_runtime_block_of_another_type_is_passed_over(postgres):

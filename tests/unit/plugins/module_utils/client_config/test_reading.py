@@ -8,12 +8,13 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.namespaces import OVERRIDE
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import to_timelock
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.problems import pairs
 
 SERVERS = "serversList: {servers: ['https://tl1:8421', 'https://tl2:8421'], sslConfiguration: {trustStorePath: t.jks}}"
 
 
 def codes(config):
-    return [code for code, _sentence in config.problems]
+    return [problem.code for problem in config.problems]
 
 
 def test_a_postgres_service_without_blocks_is_embedded_and_its_store_is_known(postgres):
@@ -109,7 +110,7 @@ def test_a_held_file_is_known_by_its_first_line():
 def test_what_the_client_would_not_start_with_is_invalid(postgres, rest, words):
     config = read_config(postgres + rest)
     assert "config-invalid" in codes(config)
-    assert any(words in sentence for _code, sentence in config.problems)
+    assert any(words in problem.found for problem in config.problems)
 
 
 @pytest.mark.parametrize("text", ["a: [", "a: 1\na: 2\n", "server: {port: 1}\n", "", "- atlasdb\n", "just words\n"])
@@ -123,7 +124,7 @@ def test_two_candidates_are_named_and_a_root_decides(postgres):
     text = postgres + "other:\n  atlas:\n    namespace: b\n    keyValueService: {type: memory}\n"
     config = read_config(text)
     assert codes(config) == ["config-invalid"]
-    assert "/atlasdb, /other/atlas" in config.problems[0][1]
+    assert "/atlasdb, /other/atlas" in config.problems[0].found
     assert read_config(text, root="/atlasdb").problems == []
     assert read_config(text, root="other.atlas").namespace == "b"
 
@@ -181,7 +182,7 @@ def test_a_block_of_a_runtime_file_with_a_store_is_the_one_whatever_its_name(pos
 
 def test_two_runtime_blocks_are_invalid_unless_one_is_named(postgres):
     runtime = "atlasdb-runtime: {sweep: {enabled: true}}\natlasdb: {sweep: {enabled: true}}\n"
-    assert "more than one AtlasDB runtime block" in read_config(postgres, runtime).problems[0][1]
+    assert "more than one AtlasDB runtime block" in read_config(postgres, runtime).problems[0].found
     assert read_config(postgres, runtime, runtime_root="/atlasdb").problems == []
 
 
@@ -207,7 +208,7 @@ def test_an_empty_runtime_file_has_no_block(postgres):
 )
 def test_a_namespace_that_timelock_cannot_serve_is_illegal(postgres, name, words):
     text = postgres.replace("dbName: orders", f"dbName: {name}")
-    problems = dict(read_config(text + f"  namespace: {name}\n").problems)
+    problems = dict(pairs(read_config(text + f"  namespace: {name}\n")))
     assert words in problems["config-namespace-illegal"]
     assert "config-namespace-illegal" in codes(read_config(text))
 
@@ -247,7 +248,7 @@ def test_a_timelock_client_that_differs_is_a_mismatch(postgres):
 def test_a_service_without_any_name_is_invalid(cassandra):
     config = read_config(cassandra.replace("    keyspace: myapp\n", ""))
     assert codes(config)[0] == "config-invalid"
-    assert "Neither namespace nor keyspace" in config.problems[0][1]
+    assert "Neither namespace nor keyspace" in config.problems[0].found
 
 
 def test_nodes_of_one_service_agree_although_local_server_and_password_differ(postgres, leader):
@@ -285,8 +286,8 @@ def test_a_configuration_does_not_show_its_password_by_accident(postgres):
 
 
 def test_a_mistake_in_the_runtime_file_is_told_from_one_in_the_install_file(postgres):
-    assert read_config(postgres, "a: [").problems[0][1].startswith("The runtime file is not YAML")
-    assert read_config("a: [", "a: 1\n").problems[0][1].startswith("The file is not YAML")
+    assert read_config(postgres, "a: [").problems[0].found.startswith("The runtime file is not YAML")
+    assert read_config("a: [", "a: 1\n").problems[0].found.startswith("The file is not YAML")
 
 
 def test_a_runtime_block_of_any_name_is_known_by_what_it_holds(postgres):
@@ -309,7 +310,7 @@ def test_a_namespace_that_the_file_does_not_tell_is_given_and_written_down(
     text = postgres.replace(before, after)
     config = read_config(text)
     assert (config.namespace, config.kvs and config.kvs["database"]) in ((None, None), (None, "orders"))
-    ((code, _found),) = config.problems
+    ((code, _found),) = pairs(config)
     assert code == ("config-invalid" if "007" in after else "config-secret-encrypted")
     assert next(iter(given)) in config.problems[0].do or code == "config-invalid"
     config = read_config(text, overrides=given)

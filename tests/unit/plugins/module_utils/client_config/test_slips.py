@@ -7,14 +7,16 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.node_facts import describe
+from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.node_facts import _name_file, describe
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import (
     TimelockBlock,
     tls_problems,
     to_timelock,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import Finding
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.problems import pairs
 
 TRUST = {"trust_store_path": "/trust.jks"}
 POSTGRES = """atlasdb:
@@ -61,7 +63,7 @@ def test_a_placeholder_for_a_whole_list_of_hosts_is_settled_by_the_inventory():
 )
 def test_a_wrong_override_is_not_blamed_on_the_nodes_file(text, key, value):
     (problem,) = read_config(text, overrides={key: value}).problems
-    assert problem[1].startswith(f"{key} in atlasdb_kvs_overrides ") and "hunter2" not in problem[1]
+    assert problem.found.startswith(f"{key} in atlasdb_kvs_overrides ") and "hunter2" not in problem.found
     assert problem.do == "Correct atlasdb_kvs_overrides."
 
 
@@ -91,7 +93,7 @@ def test_a_server_that_is_no_url_is_refused_with_the_right_form_and_without_a_pa
     ],
 )
 def test_tls_settings_with_which_no_client_starts_are_named(ssl, keys):
-    assert [found.split()[0] for _code, found in tls_problems(ssl)] == keys
+    assert [problem.found.split()[0] for problem in tls_problems(ssl)] == keys
 
 
 def test_a_missing_runtime_file_is_blamed_on_its_own_variable():
@@ -104,7 +106,7 @@ def test_a_missing_runtime_file_is_blamed_on_its_own_variable():
 def test_blocks_that_exclude_each_other_are_named_with_file_and_line():
     runtime = "timelockRuntime:\n  serversList: {servers: ['https://tl:8421']}\n"
     config = read_config(f"{POSTGRES}  leader: {{leaders: [a]}}\n", runtime, names=("/install.yml", "/runtime.yml"))
-    ((_code, found),) = config.problems
+    ((_code, found),) = pairs(config)
     assert found.endswith("(line 2 of /runtime.yml).")
 
 
@@ -114,3 +116,16 @@ def test_what_cannot_be_edited_is_named_with_file_and_line():
     with pytest.raises(Refusal) as raised:
         to_timelock(text, None, version="0.905.0", timelock=timelock, names=("/install.yml", ""))
     assert raised.value.found.endswith("(line 5 of /install.yml).")
+
+
+@pytest.mark.parametrize(
+    ("problem", "named"),
+    [
+        ("sslmode is wrong.", "/etc/install.yml: sslmode is wrong."),
+        ("a is no block (line 2 of /etc/runtime.yml).", "a is no block (line 2 of /etc/runtime.yml)."),
+        ("/etc/runtime.yml holds several YAML documents.", "/etc/runtime.yml holds several YAML documents."),
+    ],
+)
+def test_a_problem_gets_the_path_of_the_install_file_only_if_it_names_no_file(problem, named):
+    paths = "/etc/install.yml", "/etc/runtime.yml"
+    assert _name_file(Finding("config-invalid", problem), paths)["found"] == named

@@ -6,10 +6,11 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.problems import pairs
 
 
 def codes(config):
-    return [code for code, _sentence in config.problems]
+    return [problem.code for problem in config.problems]
 
 
 @pytest.mark.parametrize(
@@ -25,7 +26,7 @@ def codes(config):
 def test_a_store_that_is_not_built_is_unsupported(block, words):
     config = read_config(f"atlasdb:\n  namespace: a\n  keyValueService: {block}\n")
     assert codes(config) == ["config-store-unsupported"]
-    assert words in config.problems[0][1]
+    assert words in config.problems[0].found
     assert config.kvs is None
 
 
@@ -34,7 +35,7 @@ def test_what_the_connection_lacks_is_named(postgres, line):
     key = line.split(":")[0]
     text = "".join(row for row in postgres.splitlines(keepends=True) if key not in row)
     config = read_config(text)
-    assert config.problems == [("config-invalid", f"keyValueService.connection has no {key} (line 12 of the file).")]
+    assert pairs(config) == [("config-invalid", f"keyValueService.connection has no {key} (line 12 of the file).")]
     assert config.kvs is None
 
 
@@ -51,7 +52,7 @@ def test_what_the_connection_lacks_may_be_given(postgres):
 def test_an_encrypted_credential_is_refused_and_an_override_takes_its_place(postgres, value):
     text = postgres.replace('"s3cret"', value)
     config = read_config(text)
-    assert config.problems == [("config-secret-encrypted", "dbPassword of the store is encrypted or a placeholder.")]
+    assert pairs(config) == [("config-secret-encrypted", "dbPassword of the store is encrypted or a placeholder.")]
     assert read_config(text, overrides={"password": "a${b}c"}).kvs["password"] == "a${b}c"
 
 
@@ -61,7 +62,7 @@ def test_a_placeholder_for_the_host_is_refused_too(postgres):
 
 def test_a_placeholder_for_the_type_is_called_that(postgres):
     config = read_config(postgres.replace("type: relational", "type: ${STORE}"))
-    assert config.problems == [("config-secret-encrypted", "The type of the store is a placeholder.")]
+    assert pairs(config) == [("config-secret-encrypted", "The type of the store is a placeholder.")]
 
 
 def test_overrides_replace_single_keys(postgres):
@@ -79,7 +80,7 @@ def test_a_given_port_that_is_none_is_refused(postgres, port):
 def test_an_override_that_no_option_has_is_refused(postgres):
     config = read_config(postgres, overrides={"pasword": "x"})
     assert codes(config) == ["config-invalid"]
-    assert "pasword" in config.problems[0][1]
+    assert "pasword" in config.problems[0].found
 
 
 @pytest.mark.parametrize("port", ["0", "65536", "http", "-1", "54 32"])
@@ -108,9 +109,9 @@ def test_a_port_that_is_none_is_refused(postgres, port):
 )
 def test_what_atlasdb_reads_as_another_text_is_refused(postgres, before, after, found):
     config = read_config(f"name: &name orders\n{postgres}".replace(before, after))
-    assert config.problems == [("config-invalid", f"{config.problems[0][1]}")]
-    assert config.problems[0][1].startswith(found) and "in quotes" in config.problems[0].do
-    assert "007" not in config.problems[0][1]
+    assert pairs(config) == [("config-invalid", f"{config.problems[0].found}")]
+    assert config.problems[0].found.startswith(found) and "in quotes" in config.problems[0].do
+    assert "007" not in config.problems[0].found
 
 
 def test_in_quotes_it_is_taken_as_it_is_written(postgres):
@@ -154,4 +155,4 @@ def test_a_password_that_yaml_has_read_as_part_of_a_key_is_not_repeated(postgres
     in_the_file = postgres.replace("dbLogin:", '"dbPassword:hunter2":\n      dbLogin:')
     for config in (read_config(in_the_file), read_config(postgres, overrides={"password:hunter2": None})):
         (problem,) = config.problems
-        assert "assword:..." in problem[1] and "hunter2" not in f"{problem} {problem.do}"
+        assert "assword:..." in problem.found and "hunter2" not in f"{problem} {problem.do}"

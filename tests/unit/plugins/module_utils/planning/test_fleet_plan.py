@@ -145,7 +145,7 @@ def test_a_held_node_whose_process_has_not_ended_is_noted_with_it(suspended, sai
 
 
 def test_a_server_of_timelock_that_does_not_answer_is_named_once():
-    silent = {"refusals": [], "namespaces": [], "silent": ["http://127.0.0.1:9 gave no answer"]}
+    silent = {"refusals": [], "namespaces": [], "silent": {"http://127.0.0.1:9": "gave no answer"}}
     nodes = [*(fleets.node(number) for number in (1, 2, 3)), fleets.node(4, "users")]
     stores = {"orders": fleets.store(), "users": fleets.store()}
     planned = plan(nodes, stores, silent, playing=[node["name"] for node in nodes])

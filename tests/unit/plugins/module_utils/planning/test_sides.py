@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.client_ssl import FAILS
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
@@ -145,7 +144,7 @@ def test_no_node_is_started_on_another_cluster_than_the_one_that_a_lost_node_was
 
 
 def lose_route(look):
-    no_route = {"weight": FAILS, "code": "timelock-unreachable", "found": "no route", "do": "Open it."}
+    no_route = {"weight": "fails", "code": "timelock-unreachable", "found": "no route", "do": "Open it."}
     servers = dict.fromkeys(fleets.SERVERS, no_route)
     look["reach"] = {"findings": [], "unchecked": None, "detours": [], "servers": servers}
 

@@ -93,6 +93,10 @@ def test_the_lock_is_given_back_where_a_service_is_as_it_was(way, let_in, state)
     given = {"known": MIGRATING, "chosen": {"way": way}, "let_in": let_in, "put_back": nodes, "configured": [{}, {}]}
     _seen, asked = taken("record_recovery", {**given, "stopped": nodes, "started": [{}, {}]}, handover_record={})
     assert [arguments["state"] for _module, arguments in asked] == [state] * (state is not None)
+    for _module, arguments in asked:
+        written = arguments["changes"]
+        assert written["outcome_kind"] == ("put back" if state == "released" else "left held")
+        assert written["outcome_kind_of"] == written["outcome"]
 
 
 @pytest.mark.parametrize(

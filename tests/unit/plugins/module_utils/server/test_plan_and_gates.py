@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import CLOSED_PORT
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server import gates
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server.plan import plan
@@ -278,10 +279,10 @@ def test_the_plan_warns_of_the_admin_ports_that_are_left_open():
     assert made([node(name) for name in NAMES])["cautions"] == []
 
 
-@pytest.mark.parametrize("do", [remedies.SLOW, remedies.NOT_LISTENING])
-def test_a_wait_of_the_role_that_ends_names_the_role_s_timeout(do):
+@pytest.mark.parametrize(("do", "concerns"), [(remedies.SLOW, ""), (remedies.NOT_LISTENING, CLOSED_PORT)])
+def test_a_wait_of_the_role_that_ends_names_the_role_s_timeout(do, concerns):
     with pytest.raises(Refusal) as refusal:
-        gates.increased("1", {"code": "timelock-unreachable", "found": "No quorum.", "do": do})
+        gates.increased("1", Refusal("timelock-unreachable", "No quorum.", do, concerns).result())
     assert "timelock_server_start_timeout" in refusal.value.do and "timelock_timeout" not in refusal.value.do
 
 

@@ -277,7 +277,11 @@ def test_one_node_that_is_down_is_reported_beside_the_quorum(cluster, client, cl
         "code": "timelock-unreachable",
         "error": "gave no answer (Connection refused)",
         "do": remedies.NOT_LISTENING,
+        "concerns": "closed port",
     }
+    with pytest.raises(Refusal) as refused:
+        client([closed_url], 0.2).nodes()
+    assert refused.value.concerns == "closed port"
 
 
 def test_a_cluster_that_nobody_has_woken_has_nodes_and_no_leader(cluster, client):

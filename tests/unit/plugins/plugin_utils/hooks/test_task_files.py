@@ -13,11 +13,16 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.playbook.play import Play
 from ansible.template import Templar
 from ansible.vars.manager import VariableManager
+from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import NOTE, REFUSAL, UNCHECKED
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.hooks.task_files import Findings, try_task_files
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.hooks.task_files import try_task_files
 
 NOTHING = [{"ansible.builtin.meta": "noop"}]
-FINE = Findings([], [], [])
+FINE = []
+
+
+def of_kind(kind, findings):
+    return [finding.found for finding in findings if finding.kind is kind]
 
 
 @pytest.fixture
@@ -72,7 +77,7 @@ def test_a_name_that_is_a_template_is_looked_for_as_it_is_on_the_node(refuse, ta
 
 @pytest.mark.parametrize("task", TEMPLATES)
 def test_a_name_that_hangs_on_an_earlier_task_is_said_not_to_have_been_looked_at(refuse, task):
-    (said,) = refuse([{"set_fact": {"kind": "main"}}, task]).unseen
+    (said,) = of_kind(UNCHECKED, refuse([{"set_fact": {"kind": "main"}}, task]))
     assert said.startswith("atlasdb_before_stop_tasks includes ") and "{{" in said
 
 
@@ -138,7 +143,7 @@ NODE = {"port": 80, "ansible_facts": {"hostname": "one"}, "hostvars": {"lb": {}}
     ],
 )
 def test_a_task_that_will_fail_is_found_with_its_place(refuse, tasks, said):
-    (fault,) = refuse(tasks, ansible_check_mode=True, **NODE).faults
+    (fault,) = of_kind(REFUSAL, refuse(tasks, ansible_check_mode=True, **NODE))
     assert fault.startswith("atlasdb_before_stop_tasks, the task at /") and ".yml:" in fault and said in fault
 
 
@@ -188,14 +193,14 @@ def test_a_hook_that_works_is_neither_refused_nor_doubted(refuse, tasks):
 )
 def test_a_task_that_may_do_no_harm_is_only_doubted(refuse, tasks):
     found = refuse(tasks, **NODE)
-    assert not found.faults and ["typo" in doubt for doubt in found.doubts] == [True]
+    assert not of_kind(REFUSAL, found) and ["typo" in doubt for doubt in of_kind(NOTE, found)] == [True]
 
 
 def test_the_second_hook_may_use_what_the_first_registers(refuse, tmp_path):
     join = tmp_path / "join.yml"
     join.write_text(yaml.safe_dump([{"debug": {"msg": "{{ asked.rc }}"}}]))
     assert refuse([ASKED], atlasdb_after_start_tasks=str(join)) == FINE
-    (fault,) = refuse(NOTHING, "others", atlasdb_after_start_tasks=str(join)).faults
+    (fault,) = of_kind(REFUSAL, refuse(NOTHING, "others", atlasdb_after_start_tasks=str(join)))
     assert fault.startswith("atlasdb_after_start_tasks, ")
 
 

@@ -50,7 +50,7 @@ def refused(tmp_path):
         stores = {service: {"record": {"nodes": names}} for service, names in (moved or {}).items()}
         read.named = named_nodes(nodes, places, seen, Templar(loader))
         disputes = disputed_nodes(read.named, stores, "migrate")
-        return {service: one.found for service, one in disputes.items() if not isinstance(one, str)}
+        return {service: one.found for service, one in disputes.items() if one.refuses}
 
     return read
 

@@ -17,13 +17,15 @@ from ansible.cli.arguments import option_helpers
 from ansible.cli.playbook import PlaybookCLI
 from ansible.parsing.dataloader import DataLoader
 from ansible.parsing.splitter import parse_kv
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import ShownCommands
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.command_line import (
     called_playbook,
     command_as_called,
+    command_for,
     command_on,
+    lacking_options,
     options_to_add,
     to_type,
-    with_options_to_add,
     with_plan_file,
 )
 from hypothesis import given, strategies as st
@@ -314,8 +316,10 @@ def test_no_playbook_of_the_team_is_printed_with_other_tags_than_it_was_called_w
 
 def test_lines_say_what_to_add_only_if_they_have_a_command(monkeypatch):
     monkeypatch.setattr(context, "CLIARGS", {"extra_vars": ("token=hunter2",)})
-    assert with_options_to_add(["type: ansible-playbook x"])[1:] == ["To each command, add -e token as before."]
-    assert with_options_to_add(["orders: migrated"]) == ["orders: migrated"]
+    commands = ShownCommands(command_for, lacking_options())
+    assert commands.command_for("nothing") is None and commands.remind_of_options() == []
+    assert commands.command_for("resume.yml")
+    assert commands.remind_of_options() == ["To each command, add -e token as before."]
 
 
 @pytest.mark.parametrize(

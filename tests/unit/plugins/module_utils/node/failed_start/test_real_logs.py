@@ -17,6 +17,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start
     weigh_end,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.entries import entries_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.interface import ended_by
 from ansible_collections.atlasdb.timelock.tests.lab.dropwizard import LAYOUTS, VERSIONS, read_logs
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.hosts import host
 
@@ -111,7 +112,7 @@ def test_a_process_that_is_killed_among_requests_has_no_cause_in_its_log(name):
         lines = text.splitlines(keepends=True)
         assert [cause_in("".join(lines[:end])) for end in range(len(lines) - 4, len(lines) + 1)] == [None] * 5
         assert "HTTP/1.1\"" not in excerpt(text, set())
-        assert weigh_end(cause_in(text), "was killed by SIGKILL") == ("ended", "its last process was killed by SIGKILL")
+        assert weigh_end(cause_in(text), ended_by(-9)) == ("ended", "its last process was killed by SIGKILL")
 
 
 @EVERY_LOG

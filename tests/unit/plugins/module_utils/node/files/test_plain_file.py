@@ -47,11 +47,11 @@ def test_a_file_in_a_writable_folder_is_writable_and_a_full_disk_is_told(tmp_pat
         f_blocks, f_flag = full.f_blocks, full.f_flag
 
     monkeypatch.setattr(os, "statvfs", lambda folder: Full)
-    assert "bytes left" in why_not_writable(str(path)).detail and "Free space" in why_not_writable(str(path)).do
+    assert "bytes left" in why_not_writable(str(path)).found and "Free space" in why_not_writable(str(path)).do
 
 
 def test_a_folder_that_is_not_writable_is_told(tmp_path, monkeypatch):
     path = tmp_path / "install.yml"
     path.write_text("x")
     monkeypatch.setattr(os, "access", lambda name, mode: False)
-    assert "not writable" in why_not_writable(str(path)).detail and "ansible_become" in why_not_writable(str(path)).do
+    assert "not writable" in why_not_writable(str(path)).found and "ansible_become" in why_not_writable(str(path)).do

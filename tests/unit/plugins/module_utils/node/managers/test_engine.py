@@ -99,7 +99,7 @@ def test_a_container_between_two_restarts_has_to_be_stopped():
 )
 def test_an_engine_tells_the_restarts_and_how_the_container_ended(state, ended):
     found = inspect([{**of_docker(Pid=0, **state)[0], "RestartCount": 4}]).state
-    assert (found.restarts, found.ended) == (4, ended)
+    assert (found.restarts, found.ended.words if found.ended else "") == (4, ended)
 
 
 @pytest.mark.parametrize(
@@ -115,7 +115,7 @@ def test_systemd_tells_the_restarts_and_how_the_process_ended(monkeypatch, shown
     shown += " LoadState=loaded ActiveState=activating SubState=auto-restart MainPID=0 ControlGroup= NRestarts=4"
     monkeypatch.setattr(systemd.Client, "ask", lambda *_asked: Answer(0, shown.replace(" ", "\n"), ""))
     found = systemd.Systemd(Mock(unit="orders", manager_user="", manager_command=[]), Processes()).state(None)
-    assert (found.restarts, found.ended, found.coming) == (4, ended, True)
+    assert (found.restarts, found.ended.words if found.ended else "", found.coming) == (4, ended, True)
 
 
 def test_the_number_that_an_engine_on_another_machine_gives_is_not_believed():

@@ -118,7 +118,7 @@ def test_a_unit_is_refused_if_it_does_not_show_which_container_is_the_service(ma
     machine.runs(command)
     machine.add("shop-other-1", "other")
     (slip,) = machine.manager("systemd", UNIT).slips()
-    assert slip.is_grave and do in slip.do
+    assert slip.refuses and do in slip.do
 
 
 @pytest.mark.parametrize(("name", "is_grave"), [("postgres", True), ("exporter", False)])
@@ -130,7 +130,7 @@ def test_a_unit_whose_stop_ends_a_database_is_refused_and_another_container_is_n
     (machine.root / f"{OTHER + 9}/ns").mkdir()
     (machine.root / f"{OTHER + 9}/ns/mnt").symlink_to("mnt:[7]")
     (slip,) = machine.manager().slips()
-    assert slip.is_grave == is_grave and "shop-other-1" in slip.found
+    assert slip.refuses == is_grave and "shop-other-1" in slip.found
 
 
 @pytest.mark.parametrize(

@@ -7,15 +7,15 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.client_ssl import FAILS, MAY_FAIL, Finding
+from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import NOTE, REFUSAL, Finding
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.course import WHOLE
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
-NO_ROUTE = Finding(FAILS, "timelock-unreachable", "No route to host", "Open the way.")._asdict()
-SLOW = Finding(MAY_FAIL, "timelock-tls", "timed out", "Look.")._asdict()
-EMPTY = Finding(FAILS, "config-tls-missing", "the trust store /t.jks is empty", "Copy it.")._asdict()
+NO_ROUTE = Finding("timelock-unreachable", "No route to host", "Open the way.", REFUSAL).as_reach()
+SLOW = Finding("timelock-tls", "timed out", "Look.", NOTE).as_reach()
+EMPTY = Finding("config-tls-missing", "the trust store /t.jks is empty", "Copy it.", REFUSAL).as_reach()
 LISTED = {"refusals": [], "namespaces": ["orders"]}
 
 
@@ -42,7 +42,7 @@ def test_while_one_server_may_answer_the_others_are_a_warning(last):
 
 
 def test_what_the_controller_has_met_itself_is_said_once():
-    silent = {**fleets.TIMELOCK, "silent": [f"{fleets.SERVERS[0]} refused"]}
+    silent = {**fleets.TIMELOCK, "silent": {fleets.SERVERS[0]: "refused"}}
     assert len(plan(NO_ROUTE, None, None, timelock=silent)["notes"]) == 1
     down = {"refusals": [Refusal("timelock-unreachable", "Nobody answers.")], "namespaces": []}
     assert [one["found"] for one in plan(*[NO_ROUTE] * 3, timelock=down)["refusals"]] == ["Nobody answers."]
@@ -94,5 +94,5 @@ def test_a_rehearsal_and_a_repair_are_refused_as_a_migration_is(settings, store,
 
 @pytest.mark.parametrize(("since", "todo"), [("0.905.0", "refused"), ("0.906.0", "migrate")])
 def test_what_only_an_older_client_loads_is_refused_for_a_newer_one(since, todo):
-    finding = Finding(MAY_FAIL, "config-tls-missing", "it has a password", "Remove it.", sure_since=since)
-    assert plan(findings=[finding._asdict()])["todo"] == todo
+    finding = Finding("config-tls-missing", "it has a password", "Remove it.", NOTE, sure_since=since)
+    assert plan(findings=[finding.as_reach()])["todo"] == todo

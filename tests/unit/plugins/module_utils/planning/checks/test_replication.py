@@ -6,24 +6,23 @@
 
 from __future__ import annotations
 
-from dataclasses import asdict
-
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import NOTE, UNCHECKED, Finding
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import (
     ANY_RUN,
     BOUND_CHANGE,
     THE_STORE,
     WAY_BACK,
-    Finding,
 )
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 BEFOREHAND = "a failed start rolls back by itself, so see to this first."
 FINDINGS = [
-    Finding(ANY_RUN, "Any.", "Do.", "kvs-standby-away"),
-    Finding(WAY_BACK, "Back.", "Do.", "kvs-published"),
-    Finding(THE_STORE, "Store.", "Do."),
+    Finding("kvs-standby-away", "Any.", "Do.", concerns=ANY_RUN),
+    Finding("kvs-published", "Back.", "Do.", concerns=WAY_BACK),
+    Finding("", "Store.", "Do.", NOTE, THE_STORE),
 ]
 
 
@@ -39,7 +38,7 @@ FINDINGS = [
 def test_what_hinders_a_way_back_refuses_only_one_that_can_wait(mode, direction, record, refused, noted):
     nodes = [fleets.node(number, look=fleets.look(number, mode)) for number in (1, 2, 3)]
     store = (fleets.store if mode == "leader" else fleets.invalidated)(
-        record=record, replication=[asdict(finding) for finding in FINDINGS]
+        record=record, replication=[finding.as_replication() for finding in FINDINGS]
     )
     timelock = {"refusals": [], "namespaces": [] if mode == "leader" else ["orders"]}
     plan = plan_fleet(nodes, {"orders": store}, timelock, fleets.settings(direction=direction))["services"]["orders"]
@@ -50,7 +49,14 @@ def test_what_hinders_a_way_back_refuses_only_one_that_can_wait(mode, direction,
 @pytest.mark.parametrize(("direction", "is_noted"), [("reverse", True), ("rename", False), ("migrate", False)])
 def test_what_a_change_of_the_bound_costs_is_noted_only_to_a_run_that_makes_one(direction, is_noted):
     nodes = [fleets.node(number, look=fleets.look(number, "timelock")) for number in (1, 2, 3)]
-    store = fleets.invalidated(replication=[asdict(Finding(BOUND_CHANGE, "Reader.", "Do."))])
+    store = fleets.invalidated(replication=[Finding("", "Reader.", "Do.", NOTE, BOUND_CHANGE).as_replication()])
     settings = fleets.settings(direction=direction, rename_to="sales" if direction == "rename" else None)
     plan = plan_fleet(nodes, {"orders": store}, {"refusals": [], "namespaces": ["orders"]}, settings)
     assert ("Reader. Do." in plan["services"]["orders"]["notes"]) == is_noted
+
+
+def test_what_the_store_could_not_check_is_unchecked_in_the_plan_too():
+    nodes = [fleets.node(number) for number in (1, 2, 3)]
+    store = fleets.store(replication=[Finding("", "Hidden.", "Do.", UNCHECKED, ANY_RUN).as_replication()])
+    plan = plan_fleet(nodes, {"orders": store}, fleets.TIMELOCK, fleets.settings())["services"]["orders"]
+    assert Finding("", "Hidden. Do.", kind=UNCHECKED) in ServicePlan.of(plan).noted

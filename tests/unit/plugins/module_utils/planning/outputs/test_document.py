@@ -47,7 +47,7 @@ def test_every_key_of_the_document_is_explained(kind):
     made = document(kind, planned(), MADE, BY, {"orders": {}} if kind == REPORT else None)
     of_the_call = {"playbook", "server_version", "ended", "command", "options_to_add"}
     assert set(made) | of_the_call == explained("The document")
-    assert set(made["services"]["orders"]) | {"end"} == explained("A service")
+    assert set(made["services"]["orders"]) | {"end", "note_kinds"} == explained("A service")
     assert set(made["services"]["orders"]["status"]) == explained("`status`")
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.conditions import shortened
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.failed_services import (
+    Detail,
     Failed,
     last_screen,
     plain_command_lines,
@@ -15,14 +16,15 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.
 
 
 def test_a_cause_that_services_share_is_spelt_out_once():
-    shared, advice = "Cause (timelock-unreachable): No server answers.", "To do: Check the addresses."
-    own = "Cause (node-lost): c-1 does not answer."
+    shared = Detail.of("Cause (timelock-unreachable)", "No server answers.")
+    advice = Detail.of("To do", "Check the addresses.")
+    own = Detail.of("Cause (node-lost)", "c-1 does not answer.")
     details = {"a": [shared, advice], "b": [shared, advice], "c": [own]}
     failed = [Failed(name, f"{name} is down.", lines, [], 2) for name, lines in details.items()]
     assert [line.strip() for line in last_screen(failed, plain_command_lines)] == [
-        *("a is down.", shared, advice),
+        *("a is down.", "Cause (timelock-unreachable): No server answers.", "To do: Check the addresses."),
         *("b is down.", "Cause (timelock-unreachable): as for a.", "To do: as for a."),
-        *("c is down.", own),
+        *("c is down.", "Cause (node-lost): c-1 does not answer."),
     ]
 
 

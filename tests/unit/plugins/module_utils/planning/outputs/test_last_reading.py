@@ -22,6 +22,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.
     verdict,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.failure.messages import describe_left
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
@@ -33,7 +34,8 @@ FAILED = {
     "timelock_intent": {"document": {"unfinished": True}},
     "timelock_failure": {"step": "read", **Refusal("bound-moved", "It moved.").result()},
 }
-PUT_BACK = {**FAILED, "timelock_recovery": {"way": "back", "as_it_was": True, "words": "put back", **TIMES}}
+LEFT_AS_IT_WAS = describe_left("back", ["orders-1"], [{}], [{"changed": True}])
+PUT_BACK = {**FAILED, "timelock_recovery": {**vars(LEFT_AS_IT_WAS), **TIMES}}
 LEFT_HELD = {**FAILED, "timelock_recovery": {"way": "forward", "as_it_was": False, "words": "no node was put back"}}
 
 MIGRATED = fleets.invalidated(record=fleets.record(unfinished=False, holder=None, outcome="migrated"))

@@ -44,7 +44,8 @@ def test_a_list_that_has_reached_only_some_nodes_is_finished_by_the_next_command
     read = service(fleets.SERVERS, OLD, store=fleets.invalidated(record=record), direction="migrate")
     status = status_of(ServicePlan.of(read))
     assert "config-nodes-disagree" in status["codes"] and status["first"] is None
-    assert [one.do for one in instructions(status, after_failure=True)] == ["resume.yml --limit orders-1,orders-2"]
+    typed = instructions(ServicePlan.of(read), status, after_failure=True)
+    assert [one.do for one in typed] == ["resume.yml --limit orders-1,orders-2"]
 
 
 def test_migrate_names_the_playbook():

@@ -1,0 +1,153 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The one type by which a check reports that something is wrong, and its form in a module's result.
+
+Code decides by a finding's ``kind``, ``code`` and ``concerns``. Its sentences are only for people.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, fields
+from enum import Enum
+from typing import Any, Mapping, TypedDict
+
+from .printable import printable
+
+
+class FindingKind(Enum):
+    """What a finding means for a run."""
+
+    REFUSAL = "refusal"
+    """The run must not go on."""
+    ACCEPTED = "accepted"
+    """A proof is missing, and the operator has given a reason to go on without it."""
+    UNCHECKED = "unchecked"
+    """The check could not be made."""
+    NOTE = "note"
+    """The run goes on, and the operator should know this."""
+
+
+REFUSAL, ACCEPTED, UNCHECKED, NOTE = FindingKind
+
+# The values of ``concerns``. Those of a store's own findings are in stores/interface.py.
+WHOLE_FLEET = "whole fleet"
+"""It is true of every service, and is printed once."""
+NAMED_NODE = "named node"
+"""What was found begins with the names of the nodes that it is about."""
+NODE_REACH = "node reach"
+"""It comes from the nodes' attempts to reach TimeLock."""
+STORE_USE = "store use"
+"""Nobody has seen the service write to the store that was read."""
+CLOSED_STORE = "closed store"
+"""A rollback has closed the store."""
+DRY_RUN = "dry run"
+"""It is the answer of Kubernetes to a dry run."""
+CLUSTER_ROUTE = "cluster route"
+"""The route into a cluster of Kubernetes has failed."""
+CLOSED_PORT = "closed port"
+"""Nothing listens at a server's address."""
+NO_ANSWER = "no answer"
+"""A server has let its time run out."""
+NO_PROGRAM = "no program"
+"""A container lacks the program that was to run in it."""
+
+NOT_CHECKED = "not checked: "
+"""How the plan's notes of the kind UNCHECKED begin."""
+
+_WEIGHTS = {REFUSAL: "fails", NOTE: "may fail", UNCHECKED: "unchecked"}
+
+
+class FindingData(TypedDict, total=False):
+    """A Finding in a module's result. ``Finding.of`` reads it.
+
+    Each result has the keys with which it was released, so ``kind`` has two older spellings.
+    """
+
+    code: str
+    found: str
+    do: str
+    kind: str
+    concerns: str
+    msg: str  # Code, finding and advice in one sentence, in the result of a failed module.
+    is_grave: bool  # Among a node's objections: whether it is a refusal, or else a note.
+    is_of_dry_run: bool  # Among a node's objections: whether it concerns DRY_RUN.
+    weight: str  # In a node's reach: "fails", "may fail" or "unchecked".
+    sure_since: str  # In a node's reach.
+
+
+@dataclass(unsafe_hash=True)
+class Finding:
+    """What a check has found, and what to do about it. refusal.Refusal is the finding that can be raised."""
+
+    code: str
+    """A key of refusal.CODES; empty if no run could be refused for it."""
+    found: str
+    """What was found, with its values and without any secret."""
+    do: str | None = None
+    """The advice; None for the usual one of the code, if there is any."""
+    kind: FindingKind = REFUSAL
+    concerns: str = ""
+    """What it is about, where some code must tell it from others."""
+    sure_since: str = ""
+    """The version of AtlasDB from which a note on a node's TLS settings is a refusal."""
+
+    @property
+    def refuses(self) -> bool:
+        """Whether the run must not go on."""
+        return self.kind is REFUSAL
+
+    def copy_with(self, **changes: Any) -> Finding:
+        """Return a plain Finding with these ``changes``."""
+        return Finding(**{**{field.name: getattr(self, field.name) for field in fields(Finding)}, **changes})
+
+    @classmethod
+    def of(cls, data: Mapping[str, Any]) -> Finding:
+        """Read a finding from its FindingData."""
+        kind = REFUSAL if data.get("code") and data.get("is_grave", True) else NOTE
+        for known in FindingKind:
+            if data.get("kind") == known.value or data.get("weight", "") == _WEIGHTS.get(known):
+                kind = known
+        concerns = DRY_RUN if data.get("is_of_dry_run") else data.get("concerns", "")
+        return cls(data.get("code") or "", data["found"], data.get("do"), kind, concerns, data.get("sure_since", ""))
+
+    def as_data(self) -> FindingData:
+        """Return its code and sentences, as the ``problems`` of a node have them."""
+        data: FindingData = {"code": self.code, "found": self.found}
+        return {**data, "do": self.do} if self.do else data
+
+    def as_advice(self) -> FindingData:
+        """Return its two sentences, for a key of a result that implies the code."""
+        return {"found": self.found, "do": self.do or ""}
+
+    def as_objection(self) -> FindingData:
+        """Return it as an entry of a node's ``objections``."""
+        data: FindingData = {
+            "code": self.code, "found": printable(self.found), "do": printable(self.do or ""), "is_grave": self.refuses,
+        }  # fmt: skip
+        return {**data, "is_of_dry_run": True} if self.concerns == DRY_RUN else data
+
+    def as_reach(self) -> FindingData:
+        """Return it as an entry of a node's ``reach``."""
+        return {"weight": _WEIGHTS[self.kind], "code": self.code, **self.as_advice(), "sure_since": self.sure_since}
+
+    def as_replication(self) -> dict[str, str | None]:
+        """Return it as an entry of a store's ``replication``, which has null for what is missing."""
+        data = {"concerns": self.concerns, "found": self.found, "do": self.do, "code": self.code or None}
+        return {**data, "kind": self.kind.value} if self.kind is UNCHECKED else data
+
+
+def note(found: str, concerns: str = "") -> Finding:
+    """Return a finding that the operator should know of, and that stops no run."""
+    return Finding("", found, kind=NOTE, concerns=concerns)
+
+
+def note_unchecked(what: str, concerns: str = "") -> Finding:
+    """Return the finding that ``what`` was not checked."""
+    return Finding("", f"{NOT_CHECKED}{what}", kind=UNCHECKED, concerns=concerns)
+
+
+def note_accepted(reason: str | None, what: str) -> Finding:
+    """Return the finding that the operator has accepted ``what`` without a proof, for this ``reason``."""
+    return Finding("", f"accepted unproven ({reason}): {what}", kind=ACCEPTED)

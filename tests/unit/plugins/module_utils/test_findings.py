@@ -1,0 +1,58 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A finding keeps its kind through each of the forms in which a module returns it."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import (
+    DRY_RUN,
+    NAMED_NODE,
+    NOTE,
+    REFUSAL,
+    UNCHECKED,
+    Finding,
+)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+
+WRONG = Finding("probe-blind", "It is wrong.", "Mend it.")
+SAID = {"code": "probe-blind", "found": "It is wrong.", "do": "Mend it."}
+
+
+@pytest.mark.parametrize(
+    ("finding", "write", "released"),
+    [
+        (WRONG, Finding.as_data, SAID),
+        (WRONG.copy_with(do=None), Finding.as_data, {"code": "probe-blind", "found": "It is wrong."}),
+        (WRONG, Finding.as_objection, {**SAID, "is_grave": True}),
+        (
+            WRONG.copy_with(kind=NOTE, concerns=DRY_RUN),
+            Finding.as_objection,
+            {**SAID, "is_grave": False, "is_of_dry_run": True},
+        ),
+        (WRONG, Finding.as_reach, {**SAID, "weight": "fails", "sure_since": ""}),
+        (
+            WRONG.copy_with(kind=NOTE, sure_since="0.905.0"),
+            Finding.as_reach,
+            {**SAID, "weight": "may fail", "sure_since": "0.905.0"},
+        ),
+        (WRONG.copy_with(kind=UNCHECKED), Finding.as_reach, {**SAID, "weight": "unchecked", "sure_since": ""}),
+        (WRONG.copy_with(concerns="any run"), Finding.as_replication, {**SAID, "concerns": "any run"}),
+        (WRONG.copy_with(code="", kind=NOTE), Finding.as_replication, {**SAID, "code": None, "concerns": ""}),
+        (
+            WRONG.copy_with(code="", kind=UNCHECKED),
+            Finding.as_replication,
+            {**SAID, "code": None, "concerns": "", "kind": "unchecked"},
+        ),
+    ],
+)
+def test_a_finding_is_written_with_the_released_keys_and_read_back_the_same(finding, write, released):
+    assert write(finding) == released
+    assert Finding.of(released) == finding
+
+
+def test_a_refusal_is_a_finding_that_a_failed_module_hands_on_whole():
+    refusal = Refusal("probe-blind", "orders-1: It is wrong.", concerns=NAMED_NODE)
+    assert refusal.kind is REFUSAL and Refusal.of(refusal.result()) == refusal
