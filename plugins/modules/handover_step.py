@@ -344,7 +344,7 @@ words:
   type: str
 words_if_serving:
   description: The message that replaces RV(words) if the last reading finds the service as it was. Null if none does.
-  returned: for O(step=leave)
+  returned: for O(step=record_recovery)
   type: str
 step:
   description: The step that a refusal belongs to, if it is not O(step).

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Translates the sentences that releases 0.1.0 to 0.5.0 have stored without a kind. No other code reads our wording.
+"""Translates the sentences that releases 0.1.0 to 0.5.0 have stored without a kind.
 
 The texts here are what those releases wrote. They stay as they are, however today's messages are worded.
 """

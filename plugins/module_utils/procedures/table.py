@@ -162,7 +162,11 @@ _ROLE = Path(__file__).parents[3] / "roles/timelock/tasks"
 def _includes(procedure: str) -> dict[str, Mapping[str, Any]]:
     """The task that begins each step of ``procedure``, in order. Its name is the title, such as (3/9) Read TS."""
     tasks = yaml_load((_ROLE / f"{PROCEDURES[procedure]}.yml").read_text(encoding="utf-8"))
-    return {task["vars"]["timelock_step"]: task for task in tasks if task["name"].startswith("(")}
+    first: dict[str, Mapping[str, Any]] = {}
+    for task in tasks:
+        if (step := task.get("vars", {}).get("timelock_step")) not in (None, PUT_BACK):
+            first.setdefault(step, task)
+    return first
 
 
 def steps_of(procedure: str) -> list[str]:

@@ -82,7 +82,7 @@ def found(workload, servers, calls=None, may_try=True, check_mode=False, before=
 
 def has(findings, *expected) -> None:
     assert [kind for kind, _found in findings] == [kind for kind, _words in expected], findings
-    assert all(words in found for (_weight, found), (_same, words) in zip(findings, expected, strict=True)), findings
+    assert all(words in found for (_kind, found), (_same, words) in zip(findings, expected, strict=True)), findings
 
 
 def deploy_with_secrets(workload, key: str) -> None:

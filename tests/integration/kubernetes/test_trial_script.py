@@ -47,6 +47,10 @@ def of_a_pod(settings, *urls):
     return [*read.findings, *(printed.attempts[url].finding(read) for url in urls)]
 
 
+def in_short(finding: Finding | None) -> tuple | None:
+    return finding and (finding.kind, finding.code, finding.found)
+
+
 def of_a_host(settings, *urls):
     told = reach(Place(None, None, None), list(urls), settings, True)
     return [
@@ -68,7 +72,7 @@ def test_one_round_of_the_handshake_shows_what_a_host_finds_of_each_certificate(
     found = of_a_pod(settings, *urls)
 
     assert [one and one.kind for one in found] == [None, REFUSAL, REFUSAL, REFUSAL]
-    assert [one and one[:3] for one in found] == of_a_host(settings, *urls)
+    assert [in_short(one) for one in found] == of_a_host(settings, *urls)
 
 
 @pytest.mark.parametrize("version", VERSIONS)
@@ -101,7 +105,7 @@ def test_stores_are_judged_as_on_a_host(authority, tmp_path):
         {"trustStorePath": authority.path, "keyStorePath": f"{tmp_path}/key.p12", "keyStorePassword": "wrong"},
     )
     for settings in wrong:
-        assert [one[:3] for one in of_a_pod(settings)] == of_a_host(settings) != []
+        assert [in_short(one) for one in of_a_pod(settings)] == of_a_host(settings) != []
     assert of_a_pod({"trustStorePath": str(folder), "trustStoreType": "PUPPET"}) == []
 
 

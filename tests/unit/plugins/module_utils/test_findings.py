@@ -2,21 +2,32 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A finding keeps its kind through each of the forms in which a module returns it."""
+"""A finding keeps its kind through each of the forms in which a module returns it.
+
+Another program's words become what a refusal concerns where they are read.
+"""
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+
+import psycopg
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import (
     DRY_RUN,
     NAMED_NODE,
+    NO_ANSWER,
+    NO_PROGRAM,
     NOTE,
     REFUSAL,
     UNCHECKED,
     Finding,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.kubectl import Kubectl
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.pgbouncer import read_console
 
+KVS = {"type": "relational", "port": 5432, "database": "orders", "user": "orders"}
 WRONG = Finding("probe-blind", "It is wrong.", "Mend it.")
 SAID = {"code": "probe-blind", "found": "It is wrong.", "do": "Mend it."}
 
@@ -56,3 +67,25 @@ def test_a_finding_is_written_with_the_released_keys_and_read_back_the_same(find
 def test_a_refusal_is_a_finding_that_a_failed_module_hands_on_whole():
     refusal = Refusal("probe-blind", "orders-1: It is wrong.", concerns=NAMED_NODE)
     assert refusal.kind is REFUSAL and Refusal.of(refusal.result()) == refusal
+
+
+@pytest.mark.parametrize(
+    ("printed", "concerns"),
+    [('OCI runtime exec failed: exec: "sh": executable file not found in $PATH', NO_PROGRAM), ("Forbidden", "")],
+)
+def test_kubectl_says_that_a_container_lacks_the_program(printed, concerns):
+    kubectl = Kubectl("", "", False, lambda *_call: SimpleNamespace(status=1, output="", words=printed))
+    with pytest.raises(Refusal) as refused:
+        kubectl.execute("orders-1", "orders", ["sh"], 1)
+    assert refused.value.concerns == concerns
+
+
+@pytest.mark.parametrize(("said", "concerns"), [("connection timeout expired", NO_ANSWER), ("Connection refused", "")])
+def test_a_pooler_that_lets_its_time_run_out_is_told_from_one_that_is_away(monkeypatch, said, concerns):
+    def connect(*_arguments, **_options):
+        raise psycopg.OperationalError(said)
+
+    monkeypatch.setattr(psycopg, "connect", connect)
+    with pytest.raises(Refusal) as refused:
+        read_console(KVS, "127.0.0.1:6432", "orders")
+    assert refused.value.concerns == concerns
