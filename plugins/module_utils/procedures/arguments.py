@@ -132,7 +132,7 @@ def _idle_period(coordinator: Variables) -> Result | None:
 
 
 def _is_fenced(settings: Settings, plan: ServicePlan) -> bool:
-    """Whether the old login is shut out by this run, or may have been by the one that it puts back."""
+    """Whether the old login is shut out by this run, or may have been by the one that it restores."""
     if plan.todo == GO_BACK:
         return settings["direction"] == MIGRATE and (plan.record or {}).get("rehearsal") != ROLLING and bool(plan.fence)
     return plan.todo in (MIGRATE, REHEARSE) and plan.rehearsal != ROLLING and bool(plan.fence)

@@ -22,7 +22,7 @@ from .step_input import StepInput
 def let_migrate(caller: Coordinator, inputs: StepInput) -> ReadBackWithFirstHandover:
     """Record that a client may now invalidate the store itself, provided that the collection could do so.
 
-    The service can be put back until this step. The client pings TimeLock, invalidates its store and fast-forwards, in
+    The service can be restored until this step. The client pings TimeLock, invalidates its store and fast-forwards, in
     this order. TimeLock is above TS already, so no timestamp goes back even if the client does less. The client's node
     needs ``first_handover`` to start.
     """
@@ -43,7 +43,7 @@ def let_migrate(caller: Coordinator, inputs: StepInput) -> ReadBackWithFirstHand
 
 
 def open_for_client(caller: Coordinator, inputs: StepInput) -> None:
-    """Open a store that a rollback has closed. After ``let_migrate`` no node is put back, so none finds it open."""
+    """Open a store that a rollback has closed. After ``let_migrate`` no node is restored, so none finds it open."""
     context, allowed = inputs.context, inputs.read_back
     if allowed.store["guarded"]:
         timestamp_open(

@@ -23,7 +23,7 @@ from .step_input import ServiceContext, StepInput
 def quiet_stop(caller: Coordinator, inputs: StepInput) -> Idle:
     """Prove that no client uses the store or takes timestamps from TimeLock once all nodes are gone.
 
-    The idle period ends here, so that an idle client too is found while the service can still be put back. A
+    The idle period ends here, so that an idle client too is found while the service can still be restored. A
     step that is taken again goes on with the period.
     """
     context, idle = inputs.context, caller.begin(Idle(nodes=inputs.idle.nodes))
@@ -42,7 +42,7 @@ def quiet_stop(caller: Coordinator, inputs: StepInput) -> Idle:
 
 
 def _nodes_to_configure(inputs: StepInput) -> list[str]:
-    """Refuses if nodes have failed and too few are left, while the service can still be put back."""
+    """Refuses if nodes have failed and too few are left, while the service can still be restored."""
     starts = starts_at_goal(inputs)
     if not starts.now and (failure := first_failure(inputs, ())):
         raise failure

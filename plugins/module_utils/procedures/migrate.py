@@ -75,7 +75,7 @@ def invalidate(caller: Coordinator, inputs: StepInput) -> Invalidated:
     by_hand = context.accept_unproven and not context.outage.all_are_down
     invalidated.accepted_unproven = timestamp_invalidate(
         caller, kvs=context.kvs, expected_bound=inputs.bound.ts, repair=plan.repairing == "backup",
-        # A service that cannot be put back has no time limit.
+        # A service that cannot be restored has no time limit.
         elapsed=seconds_down(context), limit=0 if plan.own_begun else context.window_limit,
         nodes=taking_part(inputs, plan.nodes), offline_proofs=invalidated.proofs,
         timelock_proof=inputs.forwarded.timelock_proof,

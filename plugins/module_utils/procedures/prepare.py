@@ -195,7 +195,7 @@ def _gets_new_list(node: str, context: ServiceContext) -> bool:
 
 
 def _nodes_to_stage(plan: ServicePlan) -> list[str]:
-    """Before any is put back, all nodes stage: each then obeys this run, and shows that it is as it was planned."""
+    """Before any is restored, all nodes stage: each then obeys this run, and shows that it is as it was planned."""
     nodes = plan.nodes if plan.todo == GO_BACK and plan.resuming else [*plan.nodes_to_stop, *plan.in_place]
     return [node for node in nodes if node not in plan.nodes_left_out]
 
