@@ -44,7 +44,7 @@ chaos: ## migrations through random faults: COUNT services (2000), STORE=cassand
 hidden: ## migrations with a client that nobody knows of: COUNT services (100), STORE=cassandra
 	@$(ENTER) test && $(WITH_FLEETS) chaos.hidden --store $(STORE) $(if $(COUNT),--count $(COUNT))
 
-bench: ## migrations and a plan against a bare restart, ping and 0.3.0; writes docs/benchmarks.md; ONLY=quick|slow|wide|forty|plan
+bench: ## migrations and a plan against a bare restart, ping and 0.5.0; writes docs/benchmarks.md; ONLY=quick|slow|wide|forty|plan
 	@$(ENTER) test && PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests" python -m bench $(ONLY:%=--only %) $(COUNT:%=--count %) \
 		$(NODES:%=--nodes %) $(if $(NO_RELEASE),--no-release) $(if $(SSH),--ssh) $(if $(VIA),--via) \
 		$(if $(ONLY)$(NODES)$(NO_RELEASE)$(SSH)$(VIA),,--table docs/benchmarks.md)

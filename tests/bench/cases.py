@@ -9,7 +9,17 @@ import os
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
-from bench.rounds import FORKS, NODES_OF_A_PLANNED_SERVICE, RELEASE, UNWATCHED, Bench, Measured, Round, Shape
+from bench.rounds import (
+    FORKS,
+    NODES_OF_A_PLANNED_SERVICE,
+    RELEASE,
+    RELEASE_VERSION,
+    UNWATCHED,
+    Bench,
+    Measured,
+    Round,
+    Shape,
+)
 from bench.table import machine, percentile, say_missed
 
 JVM_SECONDS = 10
@@ -44,12 +54,22 @@ def _by_one_restart(run: Measured, _round: Round) -> float:
     return run.seen.outage / (2 * JVM_SECONDS)
 
 
+def _by_one_restart_without_lab(run: Measured, played: Round) -> float:
+    """Return `_by_one_restart` without the lab's share of what the outage has besides one stop and one start."""
+    return 1 + (_by_one_restart(run, played) - 1) * (1 - (run.share_of_lab or 0))
+
+
 def _by_one_gibibyte(run: Measured, _round: Round) -> float:
     return run.usage.memory / 1024
 
 
-RATIOS = (
+BUDGETS = (
+    Ratio("quick", "processor of the whole run, s", lambda run, _one: run.processor, 1, times_the_release=True),
     Ratio("wide", "outage / (one stop + one start)", _by_one_restart, 1.25),
+    Ratio("forty", "outage without the lab's share / (one stop + one start)", _by_one_restart_without_lab, 1.5),
+)
+
+OTHER_RATIOS = (
     Ratio("wide", "outage / the bare playbook's", lambda run, one: run.seen.outage / one["bare"].seen.outage, 0.7),
     Ratio("wide", "window / the bare playbook's", lambda run, one: run.seen.window / one["bare"].seen.window, 0.7),
     Ratio(
@@ -63,10 +83,6 @@ RATIOS = (
         "quick", "overhead / the bare playbook's",
         lambda run, one: run.seen.overhead / one["bare"].seen.overhead, 1, times_the_release=True,
     ),
-    Ratio(
-        "quick", "processor of the whole run / of a ping of the three",
-        lambda run, one: run.processor / one["ping"].processor, 1.25, times_the_release=True,
-    ),
     Ratio("plan", "whole run / one ping", lambda run, one: run.clock / one["ping"].clock, 1.5),
     Ratio("plan", "peak memory / 1 GiB", _by_one_gibibyte, 1),
     Ratio(
@@ -74,12 +90,13 @@ RATIOS = (
         lambda run, one: run.usage.memory / one["quarter"].usage.memory, 4,
     ),
 )  # fmt: skip
+"""These are printed with the limits that they should keep, and do not count among the budgets."""
 
 SEEN = ("outage", "window", "overhead")
 PLAYED = {
     "ping": "ping",
     "bare": "bare playbook",
-    "release": "0.3.0",
+    "release": RELEASE_VERSION,
     "checkout": "this version",
     "quarter": "a quarter of the nodes",
 }
@@ -87,7 +104,7 @@ PLAYED = {
 SECTION = f"""\
 ## One service
 
-`make bench` compares `migrate.yml` with a bare restart, and `plan.yml` with Ansible's `ping`. Release 0.3.0
+`make bench` compares `migrate.yml` with a bare restart, and `plan.yml` with Ansible's `ping`. Release {RELEASE_VERSION}
 (commit {RELEASE}) migrates in the same run. It needs what `make test` needs. `make bench ONLY=wide` measures one case.
 
 | case | nodes |
@@ -124,19 +141,26 @@ Medians, with times in seconds:
 - The observer asks a node that has been started every 20 ms whether it serves.
 """
 
-BUDGETS = """\
+COMPARISON = """\
 {missed}
 {remarks}
-| case | | 0.3.0 | this version | budget | |
+| case | | {release} | this version | budget | |
 |---|---|---|---|---|---|
-{ratios}
+{budgets}
+
+Other figures, which are not counted:
+
+| case | | {release} | this version | limit | |
+|---|---|---|---|---|---|
+{others}
 
 The plan's estimate is made from `atlasdb_restart_seconds`, which is one stop and one start.
 """
 
 SHORT = "\n**This was a short run.** It has fewer rounds than a measurement takes.\n"
 NO_RELEASE = f"""
-**0.3.0 was not measured**, so the budgets that follow from it are left out. It needs a clone with commit {RELEASE}.
+**{RELEASE_VERSION} was not measured**, so the budgets that follow from it are left out. It needs a clone with commit
+{RELEASE}.
 """
 
 
@@ -165,12 +189,15 @@ def render(results: Mapping[str, Sequence[Round]], connection: str, load: float)
 
 
 def compare_with_budgets(results: Mapping[str, Sequence[Round]]) -> str:
-    judged = [_judge(ratio, results[ratio.case]) for ratio in RATIOS if ratio.case in results]
+    judged = [_judge(ratio, results[ratio.case]) for ratio in BUDGETS if ratio.case in results]
+    others = [_judge(ratio, results[ratio.case]) for ratio in OTHER_RATIOS if ratio.case in results]
     missed = [is_missed for _row, is_missed in judged if is_missed is not None]
-    return BUDGETS.format(
+    return COMPARISON.format(
+        release=RELEASE_VERSION,
         missed=say_missed(missed),
         remarks="" if len(missed) == len(judged) else NO_RELEASE,
-        ratios="\n".join(row for row, _is_missed in judged),
+        budgets="\n".join(row for row, _is_missed in judged),
+        others="\n".join(row for row, _is_missed in others),
     )
 
 

@@ -39,12 +39,22 @@ def test_a_budget_that_follows_from_the_release_is_compared_only_where_that_was_
 
     played = {"ping": Measured(1, 4), "bare": run(1, 1), "checkout": run(24, 3)}
     compared = compare_with_budgets({"quick": [{**played, "release": run(20, 2)}]})
-    assert "**Budgets missed: 1 of 2.**" in compared
+    assert "**Budgets missed: 1 of 1.**" in compared and "| 0.5.0 | this version | budget |" in compared
+    assert "processor of the whole run, s | 20.00 | 24.00 | 20.00 | **missed** |" in compared
     assert "the bare playbook's | 2.00 | 3.00 | 2.00 | **missed** |" in compared
-    assert "ping of the three | 5.00 | 6.00 | 6.25 | met |" in compared
+    assert "Every budget is met." in compare_with_budgets({"quick": [{**played, "release": run(24, 2)}]})
     alone = compare_with_budgets({"quick": [played]})
-    assert "0.3.0 was not measured" in alone
-    assert "ping of the three |  | 6.00 |  | not compared |" in alone
+    assert "0.5.0 was not measured" in alone
+    assert "processor of the whole run, s |  | 24.00 |  | not compared |" in alone
+
+
+@pytest.mark.parametrize(
+    ("outage", "share", "row"),
+    [(30, None, "1.50 | 1.50 | met"), (40, 0.8, "1.20 | 1.50 | met"), (40, 0.4, "1.60 | 1.50 | **missed**")],
+)
+def test_forty_nodes_may_exceed_their_budget_only_by_the_labs_share(outage, share, row):
+    run = Measured(1, 1, Figures(outage, 1, 1, {}), share_of_lab=share)
+    assert f"share / (one stop + one start) |  | {row} |" in compare_with_budgets({"forty": [{"checkout": run}]})
 
 
 def test_overhead_is_the_window_without_what_the_service_itself_takes():
