@@ -20,7 +20,6 @@ from ..look import File, FormerFiles, HealthAnswer, Marker, NodeInfo, Reach, Sig
 from ..refusal import Refusal
 from . import offline, staging
 from .commands.launch import predict_stop
-from .failed_start.cause import Cause
 from .failed_start.kinds import ENDED, NOT_SERVING, Reason, classify_health
 from .failed_start.restarts import restarts_of
 from .files import disk, hold, plain_file, switching
@@ -115,6 +114,8 @@ def _course(
     course: NodeInfo = {"restarts": restarts, "restarted_at": began if restarts else None}
     if not (what and is_told):
         return {**course, "cause": None, "ended": seen.state.ended.words if seen.state.ended else None}
+    from .failed_start.cause import Cause  # A node compiles what it imports at each call, and most nodes serve.
+
     cause = Cause(node, log_path)
     cause.see(seen)
     # Where the manager restarts it, an earlier process has logged why.

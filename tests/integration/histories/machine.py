@@ -14,6 +14,7 @@ from types import SimpleNamespace
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info, offline, online, staging
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands import kept_environment, launch
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start import cause as failure_cause
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.cause import Explanation
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.kinds import LOGGED_ERROR, Reason
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files import disk, hold
@@ -85,7 +86,7 @@ class Machine(Manager):
             *((kept_environment, name, _nothing) for name in ("keep", "take_off_disk", "without_secrets", "is_own")),
             *((launch, name, _nothing) for name in ("launch_for_stop", "launch_for_start", "wants_root")),
             *((module, "Command", self.run_command) for module in (offline, online)),
-            *((module, "Cause", lambda *_: cause) for module in (info, online)),
+            *((module, "Cause", lambda *_: cause) for module in (failure_cause, online)),
             (offline, "_signal", lambda _node, processes, _signal: list(processes) and self.run_command(self.stop)),
             (online, "Watch", lambda _node: SimpleNamespace(rewritten=_none_of, note=_nothing)),
             (online, "is_wanted", _nothing),
