@@ -39,6 +39,7 @@
         rolespec_validate: false
       vars:
         timelock_plan_takes_timestamps: "{{ timelock_fresh }}"
+        timelock_starts_nodes: false
         timelock_plan_history: "{{ timelock_history_hours }}"
 
     - name: Show

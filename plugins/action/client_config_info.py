@@ -25,8 +25,9 @@ from ..module_utils.route import INTO_KUBERNETES
 from ..module_utils.run.operation import went_wrong
 from ..plugin_utils.actions.node_action import NodeAction, call_workload, is_workload
 from ..plugin_utils.actions.preload import preload
+from ..plugin_utils.ansible_insides.features import describe_moved
 from ..plugin_utils.hooks.rendering import Rendering
-from ..plugin_utils.hooks.task_files import has_all_variables, runs_hooks, try_task_files
+from ..plugin_utils.hooks.task_files import find_moved_names, has_all_variables, runs_hooks, try_task_files
 from ..plugin_utils.inventory.options import refuse_options
 from ..plugin_utils.kubernetes_binding import begin_binding
 
@@ -96,9 +97,10 @@ class ActionModule(Rendering, NodeAction):
             _require_known_options(self._task.args.get("timelock"))
             _require_login(self._task.args.get("new_login"))
             refuse_options(task_vars, self._templar.template)
-            hooks = []
+            hooks, moved = [], []
             if runs_hooks(task_vars, self._templar):
                 hooks = try_task_files(task_vars, self._templar, self._task, self._loader)
+                moved = find_moved_names(task_vars, self._templar)
         except Refusal as refusal:
             return refusal.result()
         if _is_first_look(task_vars) and (is_workload(self._task.args) or task_vars.get(INTO_KUBERNETES)):
@@ -114,7 +116,17 @@ class ActionModule(Rendering, NodeAction):
         else:
             warnings = faults + warnings
         look["unseen_tasks"] = [finding.found for finding in hooks if finding.kind is UNCHECKED]
-        return {**look, "hook_warnings": [finding.found for finding in warnings], "has_stop_hook": hooked}
+        hook_warnings = [finding.found for finding in warnings]
+        if moved and self._would_stop(look, task_vars) and not self._is_resume_or_abort(task_vars):
+            found = f"{describe_moved(moved)}. So a hook that fails could end the run with nodes down."
+            refusal = Refusal("controller-requirements", found, "Install an earlier release of ansible-core.")
+            look["problems"] = [*look["problems"], refusal.as_data()]
+        elif moved:
+            hook_warnings.append(f"{describe_moved(moved)}, so its failure could end the run")
+        return {**look, "hook_warnings": hook_warnings, "has_stop_hook": hooked}
+
+    def _is_resume_or_abort(self, task_vars: dict) -> bool:
+        return self._templar.template(task_vars.get("timelock_direction")) in ("resume", "abort")
 
     def _would_stop(self, look: NodeLook, task_vars: dict) -> bool:
         """Whether the run would begin an outage of the node. A faulty hook must not keep a service down."""

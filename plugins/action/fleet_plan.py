@@ -16,12 +16,14 @@ from ..module_utils.planning.checks.workflow_job import JOB, refuse_job
 from ..module_utils.planning.outputs.plan_lines import hook_warnings, shown_table
 from ..module_utils.planning.plan_file import KeptPlan, kept_service, parse_plan
 from ..module_utils.planning.service_plan import PlanResult, ServicePlan, service_plans
+from ..module_utils.planning.waves import waves
 from ..module_utils.printable import printable
 from ..module_utils.proofs import boot_id
 from ..module_utils.refusal import Refusal
 from ..module_utils.route import Viewpoint
 from ..module_utils.run.operation import Call
 from ..plugin_utils.actions.operation_action import OperationAction
+from ..plugin_utils.ansible_insides.features import SIDE_BY_SIDE, describe_moved
 from ..plugin_utils.inventory.internal_variables import refuse_internal, refuse_left_in_the_inventory
 from ..plugin_utils.inventory.misspelt_options import find_misspelt, find_unknown, warnings_of
 from ..plugin_utils.inventory.options import (
@@ -63,6 +65,7 @@ class ActionModule(OperationAction):
         astray = refuse_job(job, self._task.args.get("kept"), result["services"], handed)
         for refusal in filter(None, (*refusals, astray)):
             result = _refused(result, refusal)
+        result = self._check_side_by_side(result, task_vars)
         warnings = [
             *warnings_of(find_misspelt(given)),
             *version_warnings(given),
@@ -76,6 +79,24 @@ class ActionModule(OperationAction):
         """That of the first workload, whichever host runs the task."""
         return viewpoint_of(self._task.args.get("nodes") or []) or super().viewpoint(task_vars)
 
+    def _check_side_by_side(self, plan: dict, task_vars: dict) -> dict:
+        """Return the ``plan``, refused if services are to move side by side and this ansible-core cannot do that.
+
+        resume.yml and abort.yml go on in waves instead, since a service may be down.
+        """
+        is_first_plan = "timelock_direction" in task_vars and "timelock_step" not in task_vars
+        if not (is_first_plan and self._value_of(task_vars.get("timelock_starts_nodes", True))):
+            return plan
+        moved, wanted = SIDE_BY_SIDE.find_moved(), self._value_of(task_vars.get("timelock_side_by_side", 1))
+        if not moved or waves(plan["services"], 1, int(wanted), task_vars.get("ansible_forks"))["at_once"] == 1:
+            return plan
+        found = f"timelock_side_by_side cannot be used, since {describe_moved(moved)}."
+        if self._task.args.get("way_out"):
+            warning = f"Warning: {found} The services move in waves."
+            return {**plan, "in_waves": True, "table": [*plan["table"], warning]}
+        refusal = Refusal("controller-requirements", found, "Add -e timelock_side_by_side=1.")
+        return _refused({**plan, "in_waves": True}, refusal)
+
     def _look_at_inventory(self, task_vars: dict) -> list[Place]:
         """Add to each node the services that it is assigned to. Return the places that set the nodes' variables.
 
@@ -85,7 +106,7 @@ class ActionModule(OperationAction):
         fleet = groups.get("atlasdb_services")
         if not fleet or [isinstance(node, Mapping) and node.get("name") for node in nodes] != fleet:
             return []
-        places = VariablePlaces(self._task.get_play(), self._loader)
+        places = VariablePlaces(self._task.get_play(), self._loader, task_vars.get("ansible_inventory_sources", []))
         named = named_nodes(nodes, places, TaskVariables(task_vars["hostvars"], self._task), self._templar)
         self._task.args = {**self._task.args, "nodes": named}
         return places.of(*map(places.inventory.get_host, fleet))

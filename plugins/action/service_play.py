@@ -12,9 +12,8 @@ from __future__ import annotations
 
 import mmap
 from collections.abc import Mapping
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from ansible.playbook.task import Task
 from ansible.plugins.action import ActionBase
 
 from ..module_utils.planning.outputs.verdict import FAILED, outcome, recorded_results
@@ -25,6 +24,9 @@ from ..modules.service_play import ARGUMENT_SPEC
 from ..plugin_utils.actions.preload import preload
 from ..plugin_utils.inner_play import listen, run_play
 from ..plugin_utils.inventory.task_variables import parameters_of
+
+if TYPE_CHECKING:
+    from ansible.playbook.task import Task
 
 preload("action.handover_step")
 listen()

@@ -170,6 +170,11 @@ boot_id:
     one.
   returned: success
   type: str
+in_waves:
+  description: True if the services cannot move side by side, since this ansible-core lacks a private name.
+  returned: in the collection's playbooks, if that is so
+  type: bool
+  version_added: 0.6.0
 services:
   description: The plan of each service that has a node in this run, by service name. Contains no secrets.
   returned: success

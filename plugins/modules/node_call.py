@@ -57,7 +57,7 @@ import os
 import sys
 import zipimport
 
-from ansible.module_utils.basic import AnsibleModule, _load_params
+from ansible.module_utils.basic import AnsibleModule
 
 NODE_MODULES = ("node_info", "node_stage", "node_offline", "node_online")
 ARGUMENT_SPEC: dict[str, dict[str, object]] = {
@@ -74,6 +74,25 @@ class _CompilingOnce(zipimport.zipimporter):
         return os.path.join(self.archive, self.prefix, name + ("/__init__.py" if self.is_package(fullname) else ".py"))
 
 
+class _OtherOptions(Exception):
+    """The call has options that the module node_call does not know itself."""
+
+
+class _ArgumentReader(AnsibleModule):  # type: ignore[misc]  # Ansible has no types.
+    """Reads a call's arguments. The options of the named module end its check, before any of them is logged."""
+
+    def fail_json(self, *args: object, **kwargs: object) -> None:
+        raise _OtherOptions(self.params)
+
+
+def _read_module_name() -> object:
+    """Return the option ``module`` of the call, or None."""
+    try:
+        return _ArgumentReader(ARGUMENT_SPEC, supports_check_mode=True).params["module"]
+    except _OtherOptions as error:
+        return error.args[0].get("module")
+
+
 def main() -> None:
     sys.path_hooks.insert(0, _CompilingOnce)
     # Otherwise Python looks through all imported code for garbage, again and again, and once more as it ends.
@@ -81,7 +100,7 @@ def main() -> None:
     # Only what is needed is imported. Ansible finds what to pack by these statements.
     from ..module_utils.node.module_base import run_operation
 
-    module = (_load_params() or {}).get("module")  # ansible-test has it return None
+    module = _read_module_name()
     if module == "node_info":
         from ..module_utils.operations.node_info import OPERATION
     elif module == "node_stage":

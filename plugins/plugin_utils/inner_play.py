@@ -22,15 +22,19 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from ansible.errors import AnsiblePromptNoninteractive
-from ansible.executor.task_queue_manager import TaskQueueManager
-from ansible.playbook.play import Play
-from ansible.playbook.task import Task
 from ansible.utils.display import Display
 
-from . import ansible_insides as insides
+from .ansible_insides import worker_play
+from .ansible_insides.features import STATE_CHANGES
+from .ansible_insides.objects import get_task_id
+
+if TYPE_CHECKING:
+    from ansible.executor.task_queue_manager import TaskQueueManager
+    from ansible.playbook.play import Play
+    from ansible.playbook.task import Task
 
 _TASK_START = "v2_playbook_on_task_start"
 _PLAY_START = "v2_playbook_on_play_start"
@@ -68,14 +72,14 @@ def run_play(around: Play, told: dict[str, Any], marks: dict[str, Any], on_task:
             sender.send(_Call(_CALLBACKS, method, args, kwargs))
 
     threading.Thread(target=_end_with, args=(os.getppid(),), daemon=True).start()
-    inner = insides.PlayInWorker(around, told, on_event)
+    inner = worker_play.PlayInWorker(around, told, on_event)
     inventory = inner.get_inventory()
     inventory.restrict_to_hosts([inventory.get_host(name) for name in told["hosts"]])
-    state = insides.state_of(inner)
-    with _Sender(insides.Packer(inner.play, marks)) as sender:
-        for part, methods in insides.STATE_CHANGES.items():
+    state = worker_play.get_state(inner)
+    with _Sender(worker_play.Packer(inner.play, marks)) as sender:
+        for part, methods in STATE_CHANGES.items():
             for method in methods:
-                sender.repeat(part, state[part], method)
+                sender.repeat(part, state[part], method.attribute)
         try:
             inner.run(inner.play)
         finally:
@@ -93,12 +97,12 @@ def _end_with(run: int) -> None:
 class _Sender:
     """Sends calls to the run, in their order. Meanwhile it stands in for the queue of this process's Display."""
 
-    def __init__(self, packer: insides.Packer):
+    def __init__(self, packer: worker_play.Packer):
         self._packer = packer
         self._packing = threading.RLock()
         self._process = os.getpid()
         self._repeating = False
-        self._run = insides.queue_to_run()
+        self._run = worker_play.get_queue_to_run()
         self._waiting: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
         # With the worker's context, Ansible tells the run of each new secret before a message that has it.
         self._thread = threading.Thread(target=contextvars.copy_context().run, args=(self._send_all,), daemon=True)
@@ -181,12 +185,12 @@ class _Receiver:
                 self._change_state()
             if method in (_PLAY_START, "v2_playbook_on_stats"):
                 del self._run.send_callback
-                insides.UNPACKED.clear()
+                worker_play.UNPACKED.clear()
             self._tell(_Call(_CALLBACKS, method, args, kwargs))
         _flush()
 
     def _change_state(self) -> None:
-        state = insides.state_of(self._run)
+        state = worker_play.get_state(self._run)
         changes, self._changes = self._changes, []
         for call in changes:
             try:
@@ -197,13 +201,13 @@ class _Receiver:
     def _tell(self, call: _Call) -> None:
         """Callbacks take a result for one of the task that started last, so another task is started anew for them."""
         if call.method in (_TASK_START, "v2_playbook_on_handler_task_start"):
-            self._last_started = insides.id_of(call.args[0])
+            self._last_started = get_task_id(call.args[0])
             self._starts[self._last_started] = call
         # The polls of an async task are results of a task that never starts.
         elif "async" not in call.method and (task := _task_of_result(call)):
             start = _Call(_CALLBACKS, _TASK_START, (task,), {"is_conditional": False})
-            if insides.id_of(task) != self._last_started:
-                self._tell(self._starts.get(insides.id_of(task), start))
+            if get_task_id(task) != self._last_started:
+                self._tell(self._starts.get(get_task_id(task), start))
         self._send_callback(call.method, *call.args, **call.kwargs)
 
 
@@ -214,13 +218,13 @@ def _task_of_result(call: _Call) -> Task | None:
 def listen() -> None:
     """Let the run take calls from ``run_play``. For the run's own process, before it forks."""
     setattr(Display(), _RECEIVER, _receive)
-    insides.fork_only_with(_TURN)
+    worker_play.fork_only_with(_TURN)
 
 
 def _receive(packed: bytes) -> None:
     with _TURN:
         try:
-            run = insides.queue_manager_of_run()
+            run = worker_play.get_run_queue_manager()
             if not isinstance(run.send_callback, _Receiver):
                 run.send_callback = _Receiver(run)
             run.send_callback.take(pickle.loads(packed))

@@ -18,7 +18,7 @@ from ansible.utils.display import Display
 
 from ..module_utils.planning.grouping import abbreviate_names
 from ..module_utils.refusal import Refusal
-from .ansible_insides import running_task
+from .ansible_insides.objects import find_running_task
 
 _MAY_CHANGE = re.compile(r"\bnow\(|\b(lookup|query|q)\((?!\s*['\"](ansible\.builtin\.)?env['\"])")
 _WARNING = (
@@ -32,7 +32,7 @@ def require_whole_playbook(results: Mapping[str, Mapping[str, Any] | None], has_
 
     ``results`` has what the first task of the plan has registered on each host.
     """
-    task = running_task()
+    task = find_running_task()
     conditions = task.when if task else []
     left_out = [host for host, result in results.items() if (result or {}).get("false_condition", "") in conditions]
     if left_out:

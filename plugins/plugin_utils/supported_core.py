@@ -19,8 +19,13 @@ def require_supported_core() -> None:
     The actions' base modules call this on import, since the next import would fail on an older ansible-core. Every
     playbook loads one of them before it changes anything.
     """
-    if _release(__version__) < _release(OLDEST):
+    if not is_at_least(OLDEST):
         raise AnsibleError(f"The collection atlasdb.timelock needs ansible-core {OLDEST} or later, not {__version__}.")
+
+
+def is_at_least(release: str) -> bool:
+    """Return whether this ansible-core is ``release``, such as 2.21, or a later one."""
+    return _release(__version__) >= _release(release)
 
 
 def _release(version: str) -> list[int]:

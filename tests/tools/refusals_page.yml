@@ -57,7 +57,8 @@ The inventory and the controller:
     needs no proofs, and takes either.
   controller-requirements: |
     A Python package is missing on the controller, or on `timelock_delegate`. The nodes need none. Kubernetes needs
-    `kubectl`, and `awx_workflow.yml` the collection `awx.awx`.
+    `kubectl`, and `awx_workflow.yml` the collection `awx.awx`. Hooks and side by side need
+    [private names of ansible-core](architecture.md#ansibles-insides), which a new release may have moved.
   internal-error: |
     The planner has failed on this service, and the message says where in its code. Nothing was done to the service.
     `status`, `resume` and `abort` go on with the others, and so does any run with `timelock_skip_refused`.

@@ -11,6 +11,7 @@ when the task ends, and Ansible keeps no compiled code of a collection.
 from __future__ import annotations
 
 import gc
+import os
 from contextlib import suppress
 from functools import cache
 from importlib import import_module
@@ -18,7 +19,7 @@ from importlib import import_module
 from ansible import context
 from ansible.plugins.loader import filter_loader, test_loader
 
-from .. import ansible_insides as insides
+from ..ansible_insides.patches import compile_through
 from ..output.call_secrets import hide_on_screen
 from ..output.skipped_tasks import hide_skipped_tasks
 from .shared_code import SharedCode
@@ -31,6 +32,19 @@ def preload(*plugins: str) -> None:
     # Only a run has workers: a linter imports actions too.
     if not context.CLIARGS.get("forks"):
         return
+    # What is imported stays, so the garbage collector would look through it again and again for nothing.
+    was_collecting = gc.isenabled()
+    gc.disable()
+    try:
+        _load(plugins)
+    finally:
+        gc.freeze()
+        if was_collecting:
+            gc.enable()
+    _prepare_workers()
+
+
+def _load(plugins: tuple[str, ...]) -> None:
     for plugin in plugins:
         import_module(f"{_PLUGINS}.{plugin}")
     # From here on, a signal gives the run a last screen.
@@ -45,12 +59,10 @@ def preload(*plugins: str) -> None:
     for profile in ("c2m", "m2c"):
         with suppress(ImportError):  # Ansible may move these.
             import_module(f"ansible.module_utils._internal._json._profiles._module_legacy_{profile}")
-    _spare_the_processor()
-    # Otherwise each worker's garbage collector writes to the memory shared with the run, which copies it.
-    gc.freeze()
 
 
 @cache
-def _spare_the_processor() -> None:
-    insides.compile_through(SharedCode().code_of)
-    insides.sleep_while_forks_are_busy()
+def _prepare_workers() -> None:
+    compile_through(SharedCode().code_of)
+    # Otherwise each worker's garbage collector writes to the memory shared with the run, which copies it.
+    os.register_at_fork(after_in_child=gc.freeze)

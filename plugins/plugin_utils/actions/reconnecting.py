@@ -30,6 +30,7 @@ from ansible.plugins.action import ActionBase
 from ansible.plugins.connection import ConnectionBase
 
 from ...module_utils.planning.ansible_errors import BECOME_ADVICE
+from ..ansible_insides.features import BECOME_WATCH
 from ..output.call_secrets import note_secrets
 from .become import BecomeFailure, BecomeWatch, has_password, is_used_by
 
@@ -120,8 +121,12 @@ def _repeat(
     passwords, attempt = _Passwords(host), 0
     passwords.require_no_refusal()
     command = arguments[0] if arguments else named.get("cmd")
+    is_become = is_used_by(connection.become, command)
+    is_watched = is_become and BECOME_WATCH.is_available()
+    if is_become and not is_watched and has_password(connection.become):
+        retries = 0  # Nothing tells whether the password was refused.
     while True:
-        watch = BecomeWatch(connection.become) if is_used_by(connection.become, command) else None
+        watch = BecomeWatch(connection.become) if is_watched else None
         try:
             answer = call(*arguments, **named)
         except AnsibleError as error:

@@ -9,14 +9,19 @@ Ansible would drop the node, fail all hosts of the wave, or end the run. Nobody 
 
 from __future__ import annotations
 
-from ansible.playbook.block import Block
-from ansible.playbook.play import Play
-from ansible.playbook.task import Task
-from ansible.playbook.task_include import TaskInclude
+from typing import TYPE_CHECKING
+
 from ansible.plugins.loader import action_loader
 from ansible.template import trust_as_template
 
-from .. import ansible_insides as insides
+from ..ansible_insides import patches
+from ..ansible_insides.features import BLOCK, TASK_INCLUDE
+from ..ansible_insides.objects import get_task_id, load_task_beside
+
+if TYPE_CHECKING:
+    from ansible.playbook.block import Block
+    from ansible.playbook.play import Play
+    from ansible.playbook.task import Task
 
 _MARK = "atlasdb_is_hook"
 """The variable that the role gives to all tasks of a hook."""
@@ -25,9 +30,9 @@ _FAIL = "ansible.builtin.fail"
 
 def contain_hooks() -> None:
     """Change how this process, and the workers that it forks, run the tasks of hooks."""
-    insides.fail_if_unreachable(_MARK)
-    insides.fail_if_handler_is_missing(_MARK)
-    insides.rewrite_included_blocks(_MARK, _rewrite)
+    patches.fail_if_unreachable(_MARK)
+    patches.fail_if_handler_is_missing(_MARK)
+    patches.rewrite_included_blocks(_MARK, _rewrite)
 
 
 def why_forbidden(task: Task) -> str | None:
@@ -48,7 +53,7 @@ def _defer_failures(block: Block) -> None:
     """Have each task whose failure would fail all hosts ignore it, and add a task that fails in its place."""
     for tasks in (block.block, block.rescue, block.always):
         for position, task in reversed(list(enumerate(tasks))):
-            if isinstance(task, Block):
+            if isinstance(task, BLOCK.look_up()):
                 _defer_failures(task)
             elif _fails_all_hosts(task):
                 task.ignore_errors = True
@@ -57,7 +62,7 @@ def _defer_failures(block: Block) -> None:
 
 def _fails_all_hosts(task: Task) -> bool:
     """Return whether the failure of ``task`` is fatal for the play, as with ``run_once`` or ``pause``."""
-    if task.ignore_errors or isinstance(task, TaskInclude):
+    if task.ignore_errors or isinstance(task, TASK_INCLUDE.look_up()):
         return False
     action = action_loader.get(task.action, class_only=True, collection_list=task.collections)
     return bool(task.run_once or task.any_errors_fatal or getattr(action, "BYPASS_HOST_LOOP", False))
@@ -67,9 +72,9 @@ def _register_result(task: Task) -> str:
     """Have ``task`` register its result, and return the name of that variable."""
     if isinstance(task.register, str):
         return task.register
-    name = f"atlasdb_hook_{insides.id_of(task).replace('-', '_')}"
+    name = f"atlasdb_hook_{get_task_id(task).replace('-', '_')}"
     # From ansible-core 2.21 on, a loaded task has a dictionary of all that it registers.
-    added = insides.load_task_beside(task, {_FAIL: {}, "register": name}).register
+    added = load_task_beside(task, {_FAIL: {}, "register": name}).register
     task.register = {**task.register, **added} if task.register else added
     return name
 
@@ -84,4 +89,4 @@ def _failing_after(task: Task, result: str) -> Task:
         "run_once": False,
         "any_errors_fatal": False,
     }
-    return insides.load_task_beside(task, failing)
+    return load_task_beside(task, failing)

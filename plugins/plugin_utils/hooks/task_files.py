@@ -12,22 +12,23 @@ from __future__ import annotations
 import os
 from collections.abc import Mapping
 from itertools import islice
+from typing import TYPE_CHECKING
 
 from ansible import context
 from ansible.errors import AnsibleError
 from ansible.parsing.dataloader import DataLoader
-from ansible.playbook.block import Block
-from ansible.playbook.helpers import load_list_of_blocks
-from ansible.playbook.role_include import IncludeRole
-from ansible.playbook.task import Task
-from ansible.playbook.task_include import TaskInclude
 from ansible.template import Templar
 
 from ...module_utils.findings import NOTE, REFUSAL, UNCHECKED, Finding
 from ...module_utils.printable import printable
 from ...module_utils.refusal import Refusal
-from .. import ansible_insides as insides
+from ..ansible_insides.features import BLOCK, HOOK_DRY_RUN, HOOKS, INCLUDE_ROLE, LOAD_BLOCKS, TASK_INCLUDE
+from ..ansible_insides.objects import copy_with_role_and_files, get_block, get_role, get_role_and_files, get_role_path
 from .task_trial import UNKNOWN, Runs, Trial, Turn, is_template
+
+if TYPE_CHECKING:
+    from ansible.playbook.task import Task
+    from ansible.playbook.task_include import TaskInclude
 
 OPTIONS = ("atlasdb_before_stop_tasks", "atlasdb_after_start_tasks")
 
@@ -54,6 +55,16 @@ def _is_of_collection(playbook: str) -> bool:
     return by_name or os.path.isfile(os.path.join(os.path.dirname(playbook), "../roles/atlasdb/tasks/look.yml"))
 
 
+def find_moved_names(variables: Mapping, templar: Templar) -> list[str]:
+    """Return the private names of ansible-core that a node's hooks need, and that this release lacks."""
+    return HOOKS.find_moved() if _read_hook_options(variables, templar) else []
+
+
+def _read_hook_options(variables: Mapping, templar: Templar) -> dict[str, object]:
+    """Return the file of each hook that is set, by its option."""
+    return {option: file for option in OPTIONS if (file := templar.template(variables.get(option, "")))}
+
+
 def try_task_files(variables: Mapping, templar: Templar, task: Task, loader: DataLoader) -> list[Finding]:
     """Return the tasks of a node's hooks that will fail (refusals) or may (notes), and the includes left unchecked.
 
@@ -62,8 +73,8 @@ def try_task_files(variables: Mapping, templar: Templar, task: Task, loader: Dat
     user's own call of the module, which no hook follows.
     """
     found: list[Finding] = []
-    named = {option: file for option in OPTIONS if (file := templar.template(variables.get(option, "")))}
-    if not named or insides.role_of(task) is None:
+    named = _read_hook_options(variables, templar)
+    if not named or not HOOK_DRY_RUN.is_available() or get_role(task) is None:
         return found
     # The second hook may use what the first one registers.
     trial = Trial(templar, task, variables)
@@ -99,15 +110,15 @@ class _TaskFiles:
         self.unseen: list[str] = []
         self._trial = trial
         self._play = task.get_play()
-        self._own_role = insides.role_of(task)
+        self._own_role = get_role(task)
         self._loader = loader
         self._manager = self._play.get_variable_manager()
 
     def load(self, name: str, include: Task, turn: Turn, within: tuple[str, ...]) -> None:
         """Load the file ``name`` as ``include`` would."""
-        role = insides.role_of(include)
+        role = get_role(include)
         files = (include.get_path().rpartition(":")[0], *reversed(within)) if within else ()
-        bases = (insides.folder_of(role), *map(os.path.dirname, filter(os.path.isabs, files)))
+        bases = (get_role_path(role), *map(os.path.dirname, filter(os.path.isabs, files)))
         found = [self._loader.path_dwim_relative(base, "tasks", name, is_role=True) for base in bases]
         path = next(filter(os.path.exists, found), found[0])
         if path in within:
@@ -117,21 +128,20 @@ class _TaskFiles:
             raise AnsibleError("it is no list of tasks")
         around = {"role": role, "variable_manager": self._manager, "loader": self._loader}
         # Ansible finds a file's imports beside it through the parent include.
-        parent = TaskInclude.load(
-            {"ansible.builtin.include_tasks": {"file": path}}, block=insides.block_of(include), **around
-        ).build_parent_block()
-        self._walk(load_list_of_blocks(tasks, play=self._play, parent_block=parent, **around), turn, (*within, path))
+        keywords = {"ansible.builtin.include_tasks": {"file": path}}
+        parent = TASK_INCLUDE.look_up().load(keywords, block=get_block(include), **around).build_parent_block()
+        self._walk(LOAD_BLOCKS.look_up()(tasks, play=self._play, parent_block=parent, **around), turn, (*within, path))
 
     def _walk(self, tasks: list, outer: Turn, within: tuple[str, ...]) -> None:
         unsure = outer._replace(runs=min(outer.runs, Runs.MAYBE))
         for one in tasks:
-            if isinstance(one, Block):
+            if isinstance(one, BLOCK.look_up()):
                 self._walk(one.block, unsure if one.rescue else outer, within)
                 self._walk(one.rescue, unsure, within)
                 self._walk(one.always, outer, within)
                 continue
             own = outer._replace(variables=self._variables(one, outer.variables))
-            if isinstance(one, TaskInclude):
+            if isinstance(one, TASK_INCLUDE.look_up()):
                 self._include(one, own, within)
             else:
                 for turn in islice(self._trial.turns(one, own), _TURNS):
@@ -140,18 +150,19 @@ class _TaskFiles:
 
     def _variables(self, task: Task, outer: Mapping) -> dict:
         """The variables of ``task``. Those of a user's role become late, since their precedence is Ansible's affair."""
-        role, of_role = insides.role_of(task), {}
+        role, of_role = get_role(task), {}
         if role is not self._own_role:
             chain = task.get_dep_chain()
             self._trial.make_late({**role.get_default_vars(chain), **role.get_vars(chain)})
-            of_role = {"role_path": insides.folder_of(role), "role_name": role.get_name(include_role_fqcn=False)}
+            of_role = {"role_path": get_role_path(role), "role_name": role.get_name(include_role_fqcn=False)}
         return {**outer, **of_role, **task.get_vars(), **self._manager.extra_vars}
 
     def _include(self, include: TaskInclude, outer: Turn, within: tuple[str, ...]) -> None:
         """A literal name in the hook's own files must be there, whatever the include's condition."""
-        names = insides.role_and_files(include) if isinstance(include, IncludeRole) else [include.args["_raw_params"]]
+        is_of_role = isinstance(include, INCLUDE_ROLE.look_up())
+        names = get_role_and_files(include) if is_of_role else [include.args["_raw_params"]]
         is_literal = not any(map(is_template, names))
-        is_required = is_literal and insides.role_of(include) is self._own_role
+        is_required = is_literal and get_role(include) is self._own_role
         turns = list(islice(self._trial.turns(include, outer), _TURNS if is_literal else None))
         for turn in turns or [outer._replace(runs=Runs.NEVER)] * is_required:
             resolved = [self._trial.value(include, turn, name) for name in names]
@@ -164,15 +175,15 @@ class _TaskFiles:
             try:
                 self._follow(include, [str(name) for name in resolved], applied, within)
             except AnsibleError as error:
-                if is_required or (turn.runs == Runs.SURELY and insides.role_of(include) is self._own_role):
+                if is_required or (turn.runs == Runs.SURELY and get_role(include) is self._own_role):
                     raise
                 self._trial.note(include, turn.runs, _words(error))
                 self._trial.make_late(None)
 
     def _follow(self, include: TaskInclude, names: list[str], turn: Turn, within: tuple[str, ...]) -> None:
-        if not isinstance(include, IncludeRole):
+        if not isinstance(include, INCLUDE_ROLE.look_up()):
             self.load(names[0], include, turn, within)
         elif repr(names) not in within:
-            named = insides.with_role_and_files(include, names[0], names[1:])
+            named = copy_with_role_and_files(include, names[0], names[1:])
             blocks, _handlers = named.get_block_list(self._play, self._manager, self._loader)
             self._walk(blocks, turn, (*within, repr(names)))

@@ -14,7 +14,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from enum import IntEnum
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from ansible import constants
 from ansible.errors import (
@@ -23,8 +23,6 @@ from ansible.errors import (
     AnsibleTemplateSyntaxError,
     AnsibleUndefinedVariable,
 )
-from ansible.playbook.handler import Handler
-from ansible.playbook.task import Task
 from ansible.plugins.loader import action_loader, module_loader
 from ansible.template import Templar, trust_as_template
 from jinja2 import Environment, TemplateSyntaxError
@@ -33,6 +31,10 @@ from ...module_utils.printable import brief, printable
 from ..inventory.internal_variables import PREFIXES, internal_names
 from ..inventory.variable_places import texts_in
 from .containment import why_forbidden
+
+if TYPE_CHECKING:
+    from ansible.playbook.handler import Handler
+    from ansible.playbook.task import Task
 
 UNKNOWN = object()
 """The value of an expression that cannot be evaluated yet."""

@@ -12,7 +12,6 @@ import tempfile
 from collections.abc import Callable, Mapping
 from pathlib import Path
 
-from ansible import constants
 from ansible.errors import AnsibleError, AnsibleValueOmittedError
 from jinja2 import UndefinedError
 
@@ -21,7 +20,7 @@ from ...module_utils.planning.ansible_errors import advice_for
 from ...module_utils.printable import printable
 from ...module_utils.refusal import Refusal
 from .option_kinds import KINDS
-from .variable_places import Place
+from .variable_places import Place, is_ignored_in_inventory
 
 _NOT_NULL = (
     "atlasdb_after_start_tasks", "atlasdb_before_stop_tasks", "atlasdb_config_path", "atlasdb_version",
@@ -38,7 +37,6 @@ _MAY_BE_EMPTY = (*_MAY_BE_FALSE, "atlasdb_after_start_tasks", "atlasdb_before_st
 """Text options that count as unset if they are false, or an empty list."""
 
 _WRITTEN = ("timelock_plan_file", "timelock_report_dir", "timelock_status_file")
-_NO_INVENTORY = ("group_vars", "host_vars", "vars_plugins")
 
 _INVALID = "inventory-vars-invalid"
 _DO = "Correct it where it is set: in the inventory, or after -e."
@@ -168,10 +166,4 @@ def _becomes_inventory(path: str, variables: Mapping, value_of: Callable) -> boo
         return False
     folders = [os.path.realpath(one) for one in value_of(variables["ansible_inventory_sources"]) if os.path.isdir(one)]
     inside = [written.relative_to(folder).parts for folder in folders if written.is_relative_to(folder)]
-    return any(not any(map(_is_ignored, names)) for names in inside)
-
-
-def _is_ignored(name: str) -> bool:
-    """Whether Ansible skips this name in the folder of an inventory."""
-    by_pattern = any(re.search(pattern, name) for pattern in constants.INVENTORY_IGNORE_PATTERNS)
-    return by_pattern or name[0] == "." or name in _NO_INVENTORY or name.endswith((*constants.INVENTORY_IGNORE_EXTS,))
+    return any(not any(map(is_ignored_in_inventory, names)) for names in inside)

@@ -11,16 +11,19 @@ depth and alphabet. The other service may then lose a node, which keeps issuing 
 from __future__ import annotations
 
 import re
+from typing import TYPE_CHECKING
 
 from ansible.errors import AnsibleError
 from ansible.inventory.group import Group, to_safe_group_name
-from ansible.inventory.host import Host
 from ansible.template import Templar
 
 from ...module_utils.planning.grouping import grouped
 from ...module_utils.planning.nodes import FleetNode
 from .task_variables import TaskVariables, Variables
 from .variable_places import Place, VariablePlaces, texts_in
+
+if TYPE_CHECKING:
+    from ansible.inventory.host import Host
 
 NAME = "atlasdb_service_name"
 FLEET = "atlasdb_services"

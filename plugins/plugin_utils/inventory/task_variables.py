@@ -11,26 +11,28 @@ parameters set. Every option of another host is therefore read through ``as_seen
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any, Mapping, cast
+from typing import TYPE_CHECKING, Any, Mapping, cast
 
-from ansible.playbook.task import Task
 from ansible.vars.hostvars import HostVars, HostVarsVars
 
-from .. import ansible_insides as insides
+from ..ansible_insides.objects import find_inventory, find_running_task, get_role
 from .internal_variables import COLLECTION, read_yaml
+
+if TYPE_CHECKING:
+    from ansible.playbook.task import Task
 
 Variables = Mapping[str, Any]
 
 
 def as_seen_here(hostvars: Mapping[str, Variables]) -> Mapping[str, Variables]:
     """``hostvars``, with the variables of the running task. Any other mapping of hosts is returned as it is."""
-    task = insides.running_task()
+    task = find_running_task()
     return TaskVariables(hostvars, task) if task and isinstance(hostvars, HostVars) else hostvars
 
 
 def parameters_of(task: Task) -> dict[str, Any]:
     """The variables that the user's roles, blocks and includes give ``task``, for a play that goes on in its place."""
-    role = insides.role_of(task)
+    role = get_role(task)
     of_roles = role.get_vars(task.get_dep_chain()) if role else {}
     given = {**of_roles, **task.get_vars(), **task.get_include_params()}
     return {name: value for name, value in given.items() if name not in _VARS}
@@ -51,7 +53,9 @@ class TaskVariables(Mapping[str, Variables]):
     def raw_get(self, name: str) -> dict[str, Any]:
         """The variables of the host ``name``, with their templates unresolved."""
         if name not in self._known:
-            self._known[name] = insides.variables_of(self._task, name, like=next(iter(self._known.values()), None))
+            play = self._task.get_play()
+            manager = play.get_variable_manager()
+            self._known[name] = manager.get_vars(play, find_inventory(manager).get_host(name), self._task)
         return self._known[name]
 
     def __getitem__(self, name: str) -> Variables:

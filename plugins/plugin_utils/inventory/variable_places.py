@@ -9,23 +9,28 @@ Ansible merges them, and keeps only the value with the highest precedence.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping
-from typing import Any, NamedTuple
+import os
+import re
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from ansible import constants as C
 from ansible.inventory.data import InventoryData
 from ansible.inventory.group import Group
-from ansible.inventory.host import Host
 from ansible.parsing.dataloader import DataLoader
-from ansible.playbook.play import Play
 from ansible.plugins.loader import inventory_loader
 from ansible.vars.plugins import get_vars_from_inventory_sources, get_vars_from_path
 
-from ..ansible_insides import files_of, inventory_of, sources_of
+from ..ansible_insides.objects import find_inventory
+
+if TYPE_CHECKING:
+    from ansible.inventory.host import Host
+    from ansible.playbook.play import Play
 
 FILE_PLUGINS = ("yaml", "ini", "toml")
 """Inventory plugins that only read a file: it can be read again without asking a cloud, or running a script."""
 
+_NO_INVENTORY = ("group_vars", "host_vars", "vars_plugins")
 
 EXTRA, OF_THE_PLAY = "-e", "the variables of the play"
 
@@ -70,12 +75,16 @@ class _Lines(InventoryData):  # type: ignore[misc]  # Ansible has no types.
 
 
 class VariablePlaces:
-    """The places of one run, as Ansible's variable manager for ``play`` reads them."""
+    """The places of one run, as Ansible's variable manager for ``play`` reads them.
 
-    def __init__(self, play: Play, loader: DataLoader):
+    ``sources`` are those of the inventory, as in ``ansible_inventory_sources``.
+    """
+
+    def __init__(self, play: Play, loader: DataLoader, sources: Sequence[str]):
         manager = play.get_variable_manager()
         self._loader = loader
-        self.inventory = inventory_of(manager)
+        self._sources = sources
+        self.inventory = find_inventory(manager)
         self._of_the_run = [
             Place(OF_THE_PLAY, None, (), 3, play.get_vars()),
             Place(EXTRA, None, (), 4, manager.extra_vars),
@@ -83,7 +92,7 @@ class VariablePlaces:
         self._lines: dict[str, list[tuple[str, Mapping[str, Any]]]] = {}
         self._known: dict[Group | Host, list[Place]] = {}
         if self._may_say_twice():
-            for path in filter(None, files_of(self.inventory)):
+            for path in _list_files(sources):
                 self._read_again(path)
 
     def of(self, *hosts: Host) -> list[Place]:
@@ -124,15 +133,31 @@ class VariablePlaces:
     def _layers(self, entity: Group | Host) -> Iterator[tuple[str, int, Mapping[str, Any]]]:
         """Read the variables as ansible-inventory does, but keep each place separate."""
         where = f"group {entity.name}" if isinstance(entity, Group) else "its own variables"
-        for line, variables in self._lines.get(entity.name, []) if isinstance(entity, Host) else []:
+        for line, variables in [] if isinstance(entity, Group) else self._lines.get(entity.name, []):
             yield line, 0, variables
         yield where, 0, entity.get_vars()
-        for source in sources_of(self.inventory):
+        for source in self._sources:
             found = get_vars_from_inventory_sources(self._loader, [source], [entity], "all")
             yield f"{where}, beside the inventory {source}", 1, found
         playbooks = self._loader.get_basedir()
         found = get_vars_from_path(self._loader, playbooks, [entity], "all")
         yield f"{where}, beside the playbook in {playbooks}", 2, found
+
+
+def _list_files(sources: Sequence[str]) -> Iterator[str]:
+    """Yield the inventory's ``sources`` in Ansible's order, with the files of a folder in its place."""
+    for source in sources:
+        if os.path.isdir(source):
+            names = [name for name in sorted(os.listdir(source)) if not is_ignored_in_inventory(name)]
+            yield from _list_files([os.path.join(source, name) for name in names])
+        else:
+            yield source
+
+
+def is_ignored_in_inventory(name: str) -> bool:
+    """Return whether Ansible skips a file or a folder of this name in the folder of an inventory."""
+    by_pattern = any(re.search(pattern, name) for pattern in C.INVENTORY_IGNORE_PATTERNS)
+    return by_pattern or name[0] == "." or name in _NO_INVENTORY or name.endswith((*C.INVENTORY_IGNORE_EXTS,))
 
 
 def texts_in(value: Any) -> Iterator[str]:

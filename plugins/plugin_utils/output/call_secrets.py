@@ -17,9 +17,10 @@ from typing import Any, TypeVar, cast
 
 from ansible import constants, context
 from ansible.plugins.connection import ConnectionBase
+from ansible.utils.display import Display
 
 from ...module_utils.masking import hide_words
-from ..ansible_insides import display_through
+from ..ansible_insides.patches import display_through
 from ..memory_files import append_note, open_in_memory, read_notes
 from .command_line import command_for, find_withheld
 from .public_values import are_public_ssh_options
@@ -33,6 +34,10 @@ _PROSE = (
 """The keys of a result whose text may come from another program, or from the call. Any other value stays as it is."""
 _OF_SSH = ("ssh_args", "ssh_common_args", "ssh_extra_args", "scp_extra_args", "sftp_extra_args")
 _OF_BECOME = ("become_exe", "become_flags")
+_NOT_HIDDEN = (
+    "This ansible-core does not let atlasdb.timelock edit what it displays. Its errors, and -v, may show a password"
+    " that is part of an option. Plan, journal, record and report still hide it."
+)
 _NOTES = open_in_memory()
 """Ansible loads this file in its main process, together with the first action."""
 
@@ -45,7 +50,8 @@ def hide_on_screen() -> None:
     # Only a run has workers: a linter imports actions too.
     if context.CLIARGS.get("forks"):
         _find_in_call()  # once, and not in each worker
-        display_through(_hide_in_message)
+        if not display_through(_hide_in_message):
+            Display().warning(_NOT_HIDDEN)
 
 
 def note_secrets(connection: ConnectionBase, variables: Mapping[str, Any]) -> None:

@@ -23,7 +23,7 @@ from ansible.parsing.splitter import parse_kv
 
 from ...module_utils.playbook_command import PlaybookCommand
 from ...module_utils.printable import limit_to
-from ..ansible_insides import options_of
+from ..ansible_insides.objects import find_playbook_options
 from ..inventory.internal_variables import COLLECTION
 from .call_environment import find_variables
 from .public_values import are_public_ssh_options, is_public_variable
@@ -48,6 +48,7 @@ _SKIPS_EVERY_TASK = {"all", "untagged"}
 _OF_THIS_PROCESS = re.compile(r"(^|@)/(dev/(fd/|stdin)|proc/)")
 """A file that ends with the call, such as a shell makes of ``<(pass show vault)``."""
 _BARE = re.compile(r"[\w@%+:,./-]+")
+_read_playbook_options = cache(find_playbook_options)
 
 
 class _Options(NamedTuple):
@@ -185,21 +186,13 @@ def _tags(called: Mapping[str, Any], playbook: str) -> list[str]:
     return words + (_with_value("--skip-tags", ",".join(sorted(skipped))) if skipped else [])
 
 
-@cache
-def _read_parser() -> dict[str, tuple[str, object]]:
-    """Return the spelling and the default of each option of ansible-playbook. Defaults follow Ansible's settings."""
-    from ansible.cli.playbook import PlaybookCLI  # its import checks the terminal, and a run has imported it already
-
-    cli = PlaybookCLI(["ansible-playbook"])
-    cli.init_parser()
-    defaults = vars(cli.parser.parse_args(["playbook"]))
-    return {key: (option, defaults.get(key)) for key, option in options_of(cli.parser).items()}
-
-
 def _options(called: Mapping[str, Any]) -> tuple[_Options, _Options]:
     """Return the options that differ from their defaults: those for access to hosts and vaults, and _TUNING."""
     access, tuning = _Options([], []), _Options([], [])
-    for key, (option, default) in _read_parser().items():
+    options = _read_playbook_options()
+    if options is None:
+        return _Options([], ["the call's other options"]), tuning
+    for key, (option, default) in options.items():
         given, found = called.get(key), tuning if key in _TUNING else access
         if given is None or given == default or key in (*_OF_THIS_CALL, *_REWRITTEN):
             continue

@@ -11,14 +11,21 @@ and of other plays too. So the callback's public methods are wrapped. Other call
 
 from __future__ import annotations
 
+from contextlib import suppress
 from functools import cache
 from pathlib import Path
-from typing import Any
+from types import SimpleNamespace
+from typing import TYPE_CHECKING, Any
 
 from ansible import constants
-from ansible.playbook.task import Task
 from ansible.plugins.loader import callback_loader
 from ansible.utils.display import Display
+
+from ..ansible_insides.features import HIDDEN_SKIPS
+from ..ansible_insides.names import NameMoved
+
+if TYPE_CHECKING:
+    from ansible.playbook.task import Task
 
 _SKIPPED, _OK = "display_skipped_hosts", "display_ok_hosts"
 _ROOT = Path(__file__).parents[3]
@@ -35,30 +42,31 @@ def hide_skipped_tasks() -> None:
     """Hide them from now on, unless the call has -v or sets those options itself. For the run's main process."""
     callback = callback_loader.get(constants.DEFAULT_STDOUT_CALLBACK, class_only=True)
     if callback and vars(callback).get("CALLBACK_NAME") == "default" and not Display().verbosity:
-        _wrap_methods(callback)
+        with suppress(NameMoved):
+            _wrap_methods(callback)
 
 
 def _wrap_methods(callback: Any) -> None:
     """Make the options read as false during the collection's tasks. Ansible then shows a name with its first result."""
-    start_task, start_handler = callback.v2_playbook_on_task_start, callback.v2_playbook_on_handler_task_start
-    show_include, get_option = callback.v2_playbook_on_include, callback.get_option
+    original = SimpleNamespace(**{method.attribute: method.read_from(callback) for method in HIDDEN_SKIPS})
     switched_off: list[str] = []
 
     def on_task_start(self: Any, task: Task, is_conditional: bool) -> None:
         switched_off.clear()
-        switched_off.extend([name for name in _options_off(task) if self.get_option_and_origin(name)[1] == "default"])
-        start_task(self, task, is_conditional)
+        unset = [name for name in _options_off(task) if original.get_option_and_origin(self, name)[1] == "default"]
+        switched_off.extend(unset)
+        original.v2_playbook_on_task_start(self, task, is_conditional)
 
     def on_handler_start(self: Any, task: Task) -> None:
         switched_off.clear()
-        start_handler(self, task)
+        original.v2_playbook_on_handler_task_start(self, task)
 
     def on_include(self: Any, included_file: object) -> None:
         if _SKIPPED not in switched_off:
-            show_include(self, included_file)
+            original.v2_playbook_on_include(self, included_file)
 
     def get_option_for_task(self: Any, name: str, *args: Any, **kwargs: Any) -> Any:
-        return False if name in switched_off else get_option(self, name, *args, **kwargs)
+        return False if name in switched_off else original.get_option(self, name, *args, **kwargs)
 
     callback.v2_playbook_on_task_start = on_task_start
     callback.v2_playbook_on_handler_task_start = on_handler_start

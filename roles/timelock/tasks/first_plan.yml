@@ -58,8 +58,8 @@
   when: timelock_now is defined and timelock_now is succeeded
   vars:
     timelock_batches: >-
-      {{ timelock_now.services
-         | atlasdb.timelock.service_waves(timelock_waves, timelock_side_by_side, ansible_forks) }}
+      {{ timelock_now.services | atlasdb.timelock.service_waves(
+         timelock_waves, 1 if timelock_now.in_waves is defined else timelock_side_by_side, ansible_forks) }}
     timelock_times: >-
       {{ timelock_now.services | atlasdb.timelock.expected_times(timelock_batches, timelock_report_dir, hostvars) }}
     timelock_run_name: >-

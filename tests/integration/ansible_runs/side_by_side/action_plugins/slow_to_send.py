@@ -9,7 +9,7 @@ import time
 from pathlib import Path
 
 from ansible.plugins.action import ActionBase
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.ansible_insides import queue_to_run
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.ansible_insides.worker_play import get_queue_to_run
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.exit_hook import before_exit
 
 before_exit(lambda was_interrupted: print(f"the last word: {was_interrupted}"))
@@ -17,7 +17,7 @@ before_exit(lambda was_interrupted: print(f"the last word: {was_interrupted}"))
 
 class ActionModule(ActionBase):
     def run(self, tmp=None, task_vars=None):
-        with queue_to_run()._wlock:
+        with get_queue_to_run()._wlock:
             Path(self._task.args["flag"]).touch()
             time.sleep(600)
         return {}

@@ -37,12 +37,13 @@ def refused(tmp_path):
         loader = DataLoader()
         (tmp_path / "playbooks").mkdir(exist_ok=True)
         loader.set_basedir(str(tmp_path / "playbooks"))
-        inventory = InventoryManager(loader, [str(tmp_path / source) for source in sources])
+        sources = [str(tmp_path / source) for source in sources]
+        inventory = InventoryManager(loader, sources)
         manager = VariableManager(loader, inventory)
         manager._extra_vars = extra or {}
         hostvars = HostVars(inventory, manager, loader)
         given = Play.load({"hosts": "all", "vars": play or {}}, variable_manager=manager, loader=loader)
-        places = VariablePlaces(given, loader)
+        places = VariablePlaces(given, loader, sources)
         hosts = inventory.get_groups_dict()["atlasdb_services"]
         seen = TaskVariables(hostvars, Task(block=Block(play=given)))
         look = {"config": {"shared": {"mode": "leader", "leader_count": leaders}}}
