@@ -42,7 +42,12 @@ from ..module_utils.planning.waves import Waves
 from ..module_utils.procedures import arguments as step_arguments
 from ..module_utils.procedures.arguments import host_looks
 from ..module_utils.procedures.results import registered_results
-from ..module_utils.procedures.table import playbook_of_run, procedures_by_service, steps_for_role
+from ..module_utils.procedures.table import (
+    get_procedure_for_role,
+    playbook_of_run,
+    procedures_by_service,
+    steps_for_role,
+)
 from ..module_utils.refusal import Refusal
 from ..module_utils.report.handover_report import earlier_reports
 from ..module_utils.report.outcome import ends_of
@@ -474,6 +479,7 @@ class FilterModule:
             "handover_steps": steps_for_role,
             "service_ways": procedures_by_service,
             "called_as": playbook_of_run,
+            "get_procedure": get_procedure_for_role,
             "plan_lines": partial(plan_lines, to_type=lambda do, purpose: to_type(with_plan_file(do), purpose)),
             "run_verdict": run_verdict,
             "last_reading": last_reading,

@@ -207,7 +207,7 @@ def _look_at_store(named: dict, params: dict, ahead: dict, fleet: Fleet) -> Stor
                 view["fence"] = fence_look(store, kvs, old_login(nodes, view["record"] or {}), new)
             local = [node["name"] for node in params["nodes"] if node.get("is_local") and current_route().is_straight]
             choice = choice_of(named["service"], params)
-            asked = Asked(choice.direction, choice.highest_issued is not None, kvs, local, read_console)
+            asked = Asked(choice.procedure, choice.highest_issued is not None, kvs, local, read_console)
             view.update(follow_nodes_to_store(view, nodes, params["host_looks"], asked))
             view.update(SparePoolers(named["service"], view, nodes, fleet, asked).seen(named["poolers"]))
     except Refusal as refusal:

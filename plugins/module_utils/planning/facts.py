@@ -17,9 +17,21 @@ from ..node.files import switching
 from ..refusal import Refusal
 from ..stores.record import Holder, Sides
 from ..timelock.servers import in_common, places
-from .course import MIGRATE, NEW_LIST, RENAME, REVERSE
 from .nodes import TIMELOCK, Node
 from .on_record import OnRecord
+from .procedure import MIGRATION, Procedure, select_procedure
+from .service_state import (
+    BACKUP,
+    MISPLACED,
+    REST,
+    Arrival,
+    Handover,
+    ServiceState,
+    classify_arrival,
+    classify_at_rest,
+    classify_handover,
+    classify_unfinished,
+)
 from .starts import timelock_side
 from .store_look import StoreLook, never_held_a_bound
 
@@ -94,9 +106,14 @@ class Request:
     """The host of each node, as the inventory has it."""
 
     @property
+    def procedure(self) -> Procedure:
+        """The procedure that is asked for, or with ``puts_back`` the one to undo."""
+        return select_procedure(self.direction, self.rehearsal, self.repair)
+
+    @property
     def timelock_is_lost(self) -> bool:
         """Whether the rollback is to do without TimeLock, which cannot be asked what it gave out."""
-        return self.direction == REVERSE and self.highest_issued is not None
+        return self.procedure.reactivates_bound and self.highest_issued is not None
 
     def unless_accepted(self, refusal: Refusal) -> Finding:
         """The ``refusal``, or a note instead if the operator accepts missing proofs."""
@@ -119,6 +136,40 @@ class Service:
     @cached_property
     def record(self) -> OnRecord:
         return OnRecord(self.store.get("record") or {})
+
+    @cached_property
+    def state(self) -> ServiceState:
+        """Where the service stands, by its record, its store and its nodes' files."""
+        if self.record.unfinished:
+            return classify_unfinished(self.record.procedure, self.store_state, self.handover)
+        return classify_at_rest(self.store_state, self.arrival, self.needed_repair, self._modes, self.embedded)
+
+    @cached_property
+    def handover(self) -> Handover:
+        """What the record proves of the store's invalidation."""
+        return classify_handover(self.store_state, self.store.get("backup"), self.store.get("bound"), self.record)
+
+    @cached_property
+    def arrival(self) -> Arrival:
+        """How far the service has arrived on TimeLock."""
+        if self.store_state is not None and self.never_had_a_table:
+            return Arrival.COMPLETE
+        return classify_arrival(self.handover, self.record.unfinished, self._modes, self.embedded)
+
+    @property
+    def has_arrived(self) -> bool:
+        """Whether the service is on TimeLock with no node held, whoever has brought it there."""
+        return self.arrival is Arrival.COMPLETE
+
+    @cached_property
+    def nodes_with_old_file(self) -> list[str]:
+        """The names of the workloads that have an embedded file again, with which no pod can have had a timestamp."""
+        is_migrated = self.handover is Handover.FINISHED and not self.state.is_leaving_namespace
+        return [node.name for node in self.read if is_migrated and node.has_old_file_deployed]
+
+    @property
+    def _modes(self) -> list[str | None]:
+        return [node.mode for node in self.nodes]
 
     @cached_property
     def noted_sides(self) -> Sides:
@@ -152,7 +203,8 @@ class Service:
         It has then let no node start elsewhere, so the service can turn around and join that node.
         """
         document = self.record.document
-        goes_back = self.record.began == REVERSE or (self.record.began == RENAME and document.get("renames_back"))
+        renames_back = self.state is ServiceState.RENAMING and document.get("renames_back")
+        goes_back = self.state is ServiceState.ROLLING_BACK or renames_back
         if not goes_back or not self.invalidated or document.get("highest_issued"):
             return False
         present, left = [node.name for node in self.nodes if not node.is_absent], timelock_side(document["namespace"])
@@ -161,8 +213,9 @@ class Service:
     @property
     def turns_around(self) -> bool:
         """Whether the request takes a cornered service to the namespace that its unfinished run was leaving."""
-        migrates = self.request.direction == MIGRATE and not (self.request.rehearsal or self.request.repair)
-        return self.is_cornered and (migrates if self.record.began == REVERSE else self.is_to_be_renamed_back)
+        migrates = self.request.procedure is MIGRATION
+        is_asked = migrates if self.state is ServiceState.ROLLING_BACK else self.is_to_be_renamed_back
+        return self.is_cornered and is_asked
 
     @cached_property
     def names(self) -> list[str]:
@@ -220,31 +273,31 @@ class Service:
         return self.timelock.fresh_timestamp(self.namespace)
 
     @property
-    def state(self) -> str | None:
+    def store_state(self) -> str | None:
         """The state of the store; None if it could not be read."""
         return self.store.get("state")
 
     @property
     def invalidated(self) -> bool:
-        return self.state == INVALIDATED
+        return self.store_state == INVALIDATED
 
     @property
     def live(self) -> bool:
         """Whether the bound can be used by embedded nodes."""
-        return self.state == ACTIVE or bool(self.store.get("guarded"))
+        return self.store_state == ACTIVE or bool(self.store.get("guarded"))
 
     @property
     def must_be_healthy(self) -> bool:
         """Whether every node must serve. Health proves nothing, so only a migration that has not begun asks for it."""
-        return self.request.direction not in (REVERSE, RENAME) and not (self.record.unfinished or self.is_joined)
+        return not (self.request.procedure.leaves_namespace or self.record.unfinished or self.is_joined)
 
     @cached_property
     def is_joined(self) -> bool:
         """Whether the request is to migrate further nodes of a service that a finished run has left on TimeLock."""
         record = self.record
-        has_ended = self.invalidated and int(record.numbers.get("fresh", 0)) > (self.store["backup"] or 0)
+        has_ended = self.handover in (Handover.FINISHED, Handover.WITHOUT_BOUND)
         is_there = has_ended and not (record.unfinished or record.left_embedded)
-        return self.request.direction == MIGRATE and is_there and bool(self.embedded or self.absent)
+        return self.request.procedure.starts_embedded and is_there and bool(self.embedded or self.absent)
 
     @cached_property
     def on_timelock(self) -> list[str]:
@@ -268,15 +321,30 @@ class Service:
         On PostgreSQL a client creates none before 0.253.2, or if it used to take timestamps from another service.
         """
         absent = self.store.get("code") == "bound-absent" and not self.store["empty_table"]
-        unknown = self.request.direction in (MIGRATE, NEW_LIST) and not self.record.document.get("namespace")
+        unknown = not self.request.procedure.leaves_namespace and not self.record.document.get("namespace")
         listed = self.namespace in self.timelock.namespaces
         return absent and unknown and listed and self.whole and self.all_on_timelock
 
     @cached_property
-    def done(self) -> bool:
-        """Whether the service is on TimeLock, whoever has brought it there."""
-        on_timelock = self.invalidated and self.all_on_timelock and not self.record.unfinished
-        return self.state is not None and (on_timelock or self.never_had_a_table)
+    def needed_repair(self) -> str | None:
+        """The repair needed: BACKUP, REST or None. An unfinished repair keeps its recorded kind.
+
+        A service does not count as half migrated if a run has brought it to TimeLock and no later run took it back.
+        Nor does it if its clients recorded timestamps above the backup, since those came from TimeLock.
+        """
+        store, record = self.store, self.record
+        if self.store_state is None or not (self.whole or self.request.repair):
+            return None
+        if record.unfinished and record.document.get("repair"):
+            return record.document.get("repair")
+        if store["code"] == MISPLACED:
+            return BACKUP
+        if not self.invalidated or store["code"]:
+            return None
+        if any(int(one["number"]) > (store["backup"] or 0) for one in store["corroboration"]):
+            return None
+        switched = any(node.mode == TIMELOCK for node in self.read)
+        return REST if not switched and self.no_run_switched else None
 
     @cached_property
     def began_on_timelock(self) -> bool:
@@ -284,8 +352,8 @@ class Service:
 
         An unfinished rollback or rename can have begun on such a store only if that was true.
         """
-        elsewhere = self.record.began in (REVERSE, RENAME)
-        return (never_held_a_bound(self.store) and (self.done or elsewhere)) or self.never_had_a_table
+        elsewhere = self.state.is_leaving_namespace
+        return (never_held_a_bound(self.store) and (self.has_arrived or elsewhere)) or self.never_had_a_table
 
     @cached_property
     def no_run_switched(self) -> bool:
@@ -327,7 +395,7 @@ class Service:
     @cached_property
     def renaming_to(self) -> str | None:
         """The target namespace of an unfinished rename."""
-        return self.record.document.get("rename_to") if self.record.began == RENAME else None
+        return self.record.document.get("rename_to") if self.state is ServiceState.RENAMING else None
 
     @cached_property
     def renamed(self) -> list[str]:
@@ -359,7 +427,7 @@ class Service:
         Only a namespace that was brought above the other one can be left.
         """
         document = self.record.document
-        asked = self.request.direction == RENAME and self.request.rename_to == document.get("renamed_from")
+        asked = self.request.procedure.enters_new_namespace and self.request.rename_to == document.get("renamed_from")
         return asked and self.is_forwarded and (self.is_cornered or not document.get("renames_back"))
 
     @cached_property

@@ -97,8 +97,8 @@ def _plan_services(nodes: list[FleetNode], stores: Stores, timelock: dict, setti
     edges = depends(services, settings["servers"], settings["resolve"])
     choices = {name: choice_of(name, settings) for name in playing}
     depending = {forward: dependents(edges, bounds, stores, forward) for forward in (True, False)}
-    directions = {choice.direction for choice in choices.values()}
-    disputed = {direction: inventory.disputed_nodes(nodes, stores, direction) for direction in directions}
+    procedures = {choice.procedure for choice in choices.values()}
+    disputed = {procedure: inventory.disputed_nodes(nodes, stores, procedure) for procedure in procedures}
     read = {
         name: tuple(with_sockets(Node.of(node), stores.get(name) or {}) for node in members)
         for name, members in services.items()
@@ -116,8 +116,8 @@ def _plan_services(nodes: list[FleetNode], stores: Stores, timelock: dict, setti
         members, store, choice = services[name], stores.get(name) or {}, choices[name]
         if "refusal" in store and store["refusal"].code == internal_errors.INTERNAL_ERROR:
             return internal_errors.plan_refusal(members, store["refusal"])
-        found = [refusals[name] for refusals in (disputed[choice.direction], *between) if name in refusals]
-        found += depending[choice.direction == MIGRATE and not choice.puts_back].get(name, [])
+        found = [refusals[name] for refusals in (disputed[choice.procedure], *between) if name in refusals]
+        found += depending[choice.procedure.starts_embedded and not choice.puts_back].get(name, [])
         found += inventory.disagreeing_variables(members)
         astray = inventory.disagreeing_servers(name, members, settings["servers"])
         found += astray
@@ -207,7 +207,7 @@ def _as_way_out(service: Service, plan: ServicePlan, settings: Settings) -> Serv
     """
     way_out, choice = settings["way_out"], choose(settings["way_out"], service, settings["highest_issued"])
     plan = plan._replace(choice=choice and choice._asdict())
-    is_at_rest = service.state and not (service.run_is_at_it or status_of(plan)["alarming"])
+    is_at_rest = service.store_state and not (service.run_is_at_it or status_of(plan)["alarming"])
     if choice is None and (service.record.unfinished or not is_at_rest):
         found = f"The store of {service.name} was invalidated, which its unfinished run was not to do."
         overtaken = Refusal("plan-stale", found, "Find who has done that, and whether a node was started since.")
@@ -235,7 +235,7 @@ def _request(node: FleetNode, settings: Settings, choice: Choice, reasons: dict,
     return Request(
         **choice._asdict(),
         servers=tuple(settings["servers"]),
-        is_new=node["is_new"] and choice.direction == MIGRATE,
+        is_new=node["is_new"] and choice.procedure.starts_embedded,
         migration=node["migration"],
         adopt_namespace=node["adopt_namespace"],
         accept_unproven=reasons["accept_unproven"],

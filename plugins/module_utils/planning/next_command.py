@@ -13,18 +13,17 @@ from typing import Any, NamedTuple
 from ..bound import ACTIVE, LARGEST_BOUND
 from ..findings import Finding
 from ..printable import limit_to
-from .checks.manual_migration import needed_repair
 from .checks.node_checks import DOWN
 from .checks.record_checks import refuse_locked
-from .checks.replaced_files import has_old_file_back
 from .confirmation import confirmed_on_record, unproved_nodes, with_confirmed
 from .course import MOVES, NEW_LIST, RENAME, REVERSE, ROLLING
 from .facts import Service
 from .nodes import EMBEDDED_MODES, HELD, Node
 from .service import plan_service
 from .service_plan import ServicePlan
+from .service_state import ServiceState
 from .sides import origin_of, side_of, sides_that_count
-from .ways_out import ABORT, RESUME, Choice, asking, choose, number_to_vouch_for, takes_nodes_along, timelock_is_away
+from .ways_out import ABORT, RESUME, Choice, asking, choose, number_to_vouch_for, timelock_is_away
 
 MIGRATE_ALL = "migrate.yml"
 """The next command of a service that no run has begun with. It is the same for the whole fleet."""
@@ -70,7 +69,7 @@ def next_command(service: Service, plan: ServicePlan, found: Sequence[Finding]) 
     def accepted(calls: Iterator[Call | None]) -> str | None:
         return next((call.do for call in calls if call and planned(call).todo in MOVES), None)
 
-    if service.state is None:
+    if service.store_state is None:
         is_held = any(node.mode == HELD for node in service.nodes)
         return Next(_for(service, f"{RESUME}.yml") if is_held else None, plan.refusals)
     if service.holder and service.request.holder_lives(service.holder):
@@ -123,21 +122,20 @@ def _wanted(service: Service) -> Call | None:
     record = service.record
     resume = _way_out(service, ABORT if record.is_being_put_back else RESUME)
     if record.unfinished:
-        repairs = bool(needed_repair(service))
+        repairs = bool(service.needed_repair)
         return resume or Call(_for(service, "repair.yml" if repairs else "migrate.yml"), Choice(repair=repairs))
     if resume:
         may_be_down = any(node.is_down or node.mode == HELD or node.is_absent for node in service.nodes)
         return resume if may_be_down else None
-    if record.rehearsal and service.state == ACTIVE and _has_failed(service):
+    if record.rehearsal and service.store_state == ACTIVE and _has_failed(service):
         rolling = f"-e timelock_rehearse_rolling={str(record.rehearsal == ROLLING).lower()}"
         return Call(f"{_for(service, 'rehearse.yml')} {rolling}", Choice(rehearsal=record.rehearsal))
-    if needed_repair(service):
+    if service.state is ServiceState.NEEDS_REPAIR:
         return Call(_for(service, "repair.yml") if service.confirmed_down else "repair.yml", Choice(repair=True))
     # The command for the whole fleet keeps the --limit of this call, which may have left a node out.
-    is_whole = all(node.facts for node in service.nodes) and not service.confirmed_down
-    is_whole = is_whole and not any(has_old_file_back(service, node) for node in service.read)
+    is_whole = all(node.facts for node in service.nodes) and not (service.confirmed_down or service.nodes_with_old_file)
     do = MIGRATE_ALL if is_whole else _for(service, MIGRATE_ALL)
-    return None if service.done or service.request.is_new else Call(do, Choice())
+    return None if service.has_arrived or service.request.is_new else Call(do, Choice())
 
 
 def _has_failed(service: Service) -> bool:
@@ -154,8 +152,9 @@ def _given_up(service: Service) -> Iterator[Call | None]:
         yield Call(_for(service, "server_list.yml"), Choice(NEW_LIST))
     elif record.document.get("renames_back"):
         yield _rename(service, record.document.get("renamed_from"))
-    elif _has_failed(service) and (direction := record.document.get("direction")) in (REVERSE, RENAME):
-        yield _rollback(service) if direction == REVERSE else _rename(service, record.document.get("rename_to"))
+    elif _has_failed(service) and record.procedure.leaves_namespace:
+        is_rename = record.procedure.enters_new_namespace
+        yield _rename(service, record.document.get("rename_to")) if is_rename else _rollback(service)
 
 
 def _fallbacks(service: Service, wanted: Call, is_stuck: bool) -> Iterator[Call | None]:
@@ -173,7 +172,7 @@ def _fallbacks(service: Service, wanted: Call, is_stuck: bool) -> Iterator[Call 
 
 def _only_stopped(service: Service, refusals: Sequence[Mapping[str, Any]]) -> list[str]:
     """The stopped nodes of an embedded service, if the plan objects to nothing else."""
-    is_embedded = service.state == ACTIVE and all(node.mode in EMBEDDED_MODES for node in service.nodes)
+    is_embedded = service.store_state == ACTIVE and all(node.mode in EMBEDDED_MODES for node in service.nodes)
     if not is_embedded or {refusal["code"] for refusal in refusals} != {DOWN}:
         return []
     return [node.name for node in service.nodes if not node.running]
@@ -212,11 +211,13 @@ def _rollback(service: Service, named: str | None = None) -> Call | None:
     """``named`` is given for a TimeLock that is lost: NUMBER, or empty where the record has what is needed."""
     lost = as_lost(named)
     highest = str(LARGEST_BOUND) if named else named
-    if not service.record.unfinished or takes_nodes_along(service):
+    if not service.record.unfinished or service.state is ServiceState.JOINING:
         return Call(_for(service, "reverse.yml") + lost, Choice(REVERSE, highest_issued=highest))
-    way_out = RESUME if service.record.began == REVERSE and not service.record.is_being_put_back else ABORT
+    way_out = RESUME if service.state is ServiceState.ROLLING_BACK and not service.record.is_being_put_back else ABORT
     choice = choose(way_out, service, highest)
-    return Call(_for(service, f"{way_out}.yml") + lost, choice) if choice and choice.direction == REVERSE else None
+    if choice is None or not choice.procedure.reactivates_bound:
+        return None
+    return Call(_for(service, f"{way_out}.yml") + lost, choice)
 
 
 def _rename(service: Service, namespace: str | None) -> Call:

@@ -281,6 +281,11 @@ class Node:
         """Whether a run has brought it to TimeLock, and its file is for embedded timestamps now."""
         return self.switched.get("how") == switching.SWITCHED and self.mode in EMBEDDED_MODES
 
+    @property
+    def has_old_file_deployed(self) -> bool:
+        """Whether it is a workload whose file for TimeLock a deployment has replaced with an embedded one."""
+        return self.was_switched_back and bool(self.workload.get("replaced"))
+
     def refusal(self, finding: Finding) -> Refusal:
         """Return a ``finding`` of its look as a refusal that names it."""
         return Refusal(finding.code, f"{self.name}: {finding.found}", finding.do, NAMED_NODE)

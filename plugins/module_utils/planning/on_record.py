@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from ..stores.record import FlatRecord, Holder, Numbers
 from .course import MIGRATE, MIGRATED, REHEARSED, RENAMED, REVERSED, WAS_PUT_BACK
 from .old_texts import classify_old_outcome
+from .procedure import Procedure, get_procedure
 from .starts import EMBEDDED, UNKNOWN, timelock_side
 
 
@@ -28,8 +29,13 @@ class OnRecord:
 
     @property
     def began(self) -> str | None:
-        """The direction of the unfinished run: MIGRATE, REVERSE or RENAME."""
+        """The direction of the unfinished run: MIGRATE, REVERSE or RENAME. ``Service.state`` says more."""
         return self.document.get("direction", MIGRATE) if self.unfinished else None
+
+    @property
+    def procedure(self) -> Procedure:
+        """The procedure of the last run that has recorded its intent, finished or not."""
+        return get_procedure(self.document.get("direction", MIGRATE))
 
     @property
     def is_being_put_back(self) -> bool:
@@ -82,9 +88,9 @@ class OnRecord:
 
         That run was a rollback, or a migration that put the service back.
         """
-        outcome, procedure = self.outcome, self.document.get("direction", MIGRATE)
+        outcome = self.outcome
         return not self.unfinished and (
-            outcome == REVERSED or (procedure == MIGRATE and outcome not in (None, MIGRATED))
+            outcome == REVERSED or (self.procedure.starts_embedded and outcome not in (None, MIGRATED))
         )
 
     @property

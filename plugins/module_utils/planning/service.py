@@ -16,7 +16,7 @@ from ..stores.record import Fence
 from . import sides
 from .checks import first_start, node_checks, store_checks, timelock_checks, wall_clock_checks
 from .checks.configuration_checks import is_on_another_timelock, lists_of_servers
-from .checks.manual_migration import needed_repair, requested_repair
+from .checks.manual_migration import requested_repair
 from .checks.reach_checks import check_nodes_reach_timelock
 from .checks.replaced_files import advise_by_pods, find_old_files, note_spared_pods
 from .checks.second_service import find_second_service
@@ -54,9 +54,9 @@ def plan_service(service: Service, inventory_refusals: Iterable[Finding]) -> Ser
     findings = [finding for check in checks for finding in check(present, course)]
     findings += _shown_by_absent(service, present, procedure, findings)
     by_inventory = list(inventory_refusals)
-    sound = service.state is not None and not _unsound([*by_inventory, *findings])
+    sound = service.store_state is not None and not _unsound([*by_inventory, *findings])
     refusals = _once([*by_inventory, *node_checks.check_nodes_ready(present, course, sound), *findings])
-    if service.request.repair and service.state is not None and not needed_repair(service):
+    if service.request.repair and service.store_state is not None and not service.needed_repair:
         refusals = []
     notes = [finding for finding in (*by_inventory, *findings) if not finding.refuses]
     notes += node_checks.note_held_but_running(service) + timelock_checks.note_silent_servers(service)
@@ -152,7 +152,7 @@ def _seen(service: Service) -> ServicePlan:
         digests={node.name: node.facts.get("digest") for node in service.nodes},
         version=service.config.get("version"),
         own_begun=service.record.client_may_migrate,
-        migrated=service.done or (service.request.is_new and service.all_on_timelock),
+        migrated=service.has_arrived or (service.request.is_new and service.all_on_timelock),
         on_another_timelock=is_on_another_timelock(service),
         uses_timelock=any(node.runs_on_timelock for node in service.nodes),
         renamed=service.renamed,
@@ -187,10 +187,10 @@ def _with_run(plan: ServicePlan, service: Service, course: Course, todo: str) ->
         rehearsal=ROLLING if service.request.rehearsal and course.turns else service.request.rehearsal,
         in_the_way={what: [] for what in in_the_way} if todo == GO_BACK else in_the_way,
         migration=service.request.migration,
-        repair=needed_repair(service),
+        repair=service.needed_repair,
         repairing=requested_repair(service),
         # The recorded fence is written again if another run has finished the service since the first plan.
-        fence=_fence(service) if moves and service.request.direction == MIGRATE else on_record,
+        fence=_fence(service) if moves and service.request.procedure.may_fence else on_record,
         diffs={
             node.name: (node.anew if node.name in corrected else node.facts.get("planned") or {}).get("diff", "")
             for node in service.nodes
@@ -211,19 +211,6 @@ def _fence(service: Service) -> Fence | None:
 
 def _with_procedure(plan: ServicePlan, service: Service, present: Service) -> ServicePlan:
     """The ``plan`` with the fields that only a rollback or a rename has."""
-    if service.request.direction == REVERSE:
-        return plan._replace(
-            # This is the number that the checks have accepted, and they see only the nodes that are present.
-            highest_issued=reverse.highest_issued(present),
-            highest_proved=reverse.proved_highest(service) is not None,
-            # The nodes elect a leader, and any of them may be the one that does not start.
-            start_first=service.names,
-        )
-    if service.request.direction == RENAME:
-        goes_on_back = bool(service.renaming_to and service.record.document.get("renames_back"))
-        return plan._replace(
-            namespace=service.request.rename_to,
-            renamed_from=rename.former(service),
-            renames_back=service.is_to_be_renamed_back != goes_on_back,
-        )
-    return plan
+    if service.request.procedure.reactivates_bound:
+        return reverse.complete_plan(plan, service, present)
+    return rename.complete_plan(plan, service) if service.request.procedure.enters_new_namespace else plan

@@ -21,6 +21,17 @@ from ..stores.record import Fence, FlatRecord, Rehearsed, TaskFiles
 from ..stores.session_names import LockHolder, Session
 from .course import REFUSED
 from .old_texts import classify_old_note
+from .on_record import OnRecord
+from .procedure import Procedure, get_procedure
+from .service_state import (
+    Arrival,
+    Handover,
+    ServiceState,
+    classify_arrival,
+    classify_at_rest,
+    classify_handover,
+    classify_unfinished,
+)
 
 NOTHING: Any = {}
 """The default of a field that is a dictionary."""
@@ -244,6 +255,30 @@ class ServicePlan(NamedTuple):
         if not self.note_kinds:
             return [classify_old_note(text) for text in self.notes]
         return [Finding.of({**data, "found": text}) for text, data in zip(self.notes, self.note_kinds)]
+
+    @property
+    def procedure(self) -> Procedure:
+        """The procedure that its ``todo`` names."""
+        return get_procedure(self.todo)
+
+    @property
+    def state(self) -> ServiceState:
+        """The state in which the service was read."""
+        if self.resuming:
+            return classify_unfinished(OnRecord(self.record or {}).procedure, self.store, self.handover)
+        return classify_at_rest(self.store, self.arrival, self.repair, self.modes.values(), self.embedded or ())
+
+    @property
+    def handover(self) -> Handover:
+        """What the record proved of the store's invalidation."""
+        return classify_handover(self.store, self.backup, self.bound, OnRecord(self.record or {}))
+
+    @property
+    def arrival(self) -> Arrival:
+        """How far the service had arrived on TimeLock. Only ``migrated`` tells of one that has begun there."""
+        if self.migrated:
+            return Arrival.COMPLETE
+        return classify_arrival(self.handover, self.resuming, self.modes.values(), self.embedded or ())
 
     @property
     def findings(self) -> list[FindingData]:

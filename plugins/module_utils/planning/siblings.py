@@ -12,7 +12,6 @@ from dataclasses import replace
 from ..look import Sibling
 from ..refusal import Refusal
 from . import sides
-from .checks.replaced_files import has_old_file_back
 from .course import MIGRATE, MOVES, Course
 from .facts import Findings, Service
 from .nodes import HELD, Node
@@ -98,7 +97,7 @@ def _spare_serving_pods(service: Service, course: Course) -> Course:
     spared = []
     for node in service.read:
         group = [node, *_with_same_file(service, node)]
-        if all(has_old_file_back(service, member) for member in group) and any(map(_count_right_pods, group)):
+        if all(member.name in service.nodes_with_old_file for member in group) and any(map(_count_right_pods, group)):
             spared.append(node.name)
     stop, watched = (tuple(name for name in names if name not in spared) for names in (course.stop, course.watched))
     return replace(course, stop=stop, watched=watched, in_place=tuple(spared))

@@ -16,13 +16,13 @@ from dataclasses import replace
 from ..bound import ACTIVE
 from ..refusal import Refusal
 from .ansible_errors import unread_host
-from .checks.first_start import has_ended
 from .checks.node_checks import check_nodes_ready
 from .checks.reach_checks import check_nodes_reach_timelock
 from .checks.record_checks import check_no_other_procedure
-from .course import MIGRATE, MOVES, NEW_LIST, RENAME, REVERSE, Course
+from .course import MOVES, Course
 from .facts import Service
 from .nodes import HELD, NOT_WRITABLE, TIMELOCK, Node
+from .service_state import Arrival, Handover, ServiceState
 from .starts import EMBEDDED, UNKNOWN, Standing, decide_starts, timelock_side
 
 
@@ -34,16 +34,16 @@ def side_of(node: Node) -> str:
 def goal_of(service: Service) -> str:
     """The side to which the request takes the service."""
     request = service.request
-    if request.direction == REVERSE or request.rehearsal:
+    if request.procedure.ends_embedded:
         return EMBEDDED
-    return timelock_side(request.rename_to if request.direction == RENAME else service.namespace)
+    return timelock_side(request.rename_to if request.procedure.enters_new_namespace else service.namespace)
 
 
 def origin_of(service: Service) -> str | None:
     """Return the side that the unfinished run was leaving; None unless nodes may still start there."""
     record = service.record
-    if record.began == MIGRATE:
-        return EMBEDDED if service.state == ACTIVE and not record.client_may_migrate else None
+    if service.state.is_migrating:
+        return EMBEDDED if service.state is ServiceState.MIGRATING and not record.client_may_migrate else None
     is_untouched = record.unfinished and service.invalidated and not service.may_be_renamed
     return timelock_side(record.document.get("namespace")) if is_untouched else None
 
@@ -73,8 +73,9 @@ def _side_on_record(service: Service, name: str) -> str:
     if service.noted_sides or name not in record.document.get("nodes", ()):
         return service.sides_on_record[name]
     # All were gone when TS was read, and none has taken a block since. A later run may have further nodes.
-    is_handed_over = service.invalidated and record.is_ts(service.store["backup"]) and not has_ended(service)
-    is_unnoted = service.request.direction == MIGRATE and _relies_on_record(service)
+    has_ts = service.invalidated and record.is_ts(service.store["backup"])
+    is_handed_over = has_ts and service.handover is not Handover.FINISHED
+    is_unnoted = service.request.procedure.starts_embedded and _relies_on_record(service)
     return goal_of(service) if is_handed_over and is_unnoted else service.sides_on_record[name]
 
 
@@ -83,7 +84,7 @@ def _side_now(service: Service, node: Node) -> str:
         return UNKNOWN
     noted = _side_on_record(service, node.name)
     # Unless a rollback has proved it gone, such a node may have a block from before the invalidation.
-    if noted == EMBEDDED and not service.live and service.record.began != REVERSE:
+    if noted == EMBEDDED and not service.live and service.state is not ServiceState.ROLLING_BACK:
         noted = UNKNOWN
     if not node.config:
         return noted
@@ -92,7 +93,7 @@ def _side_now(service: Service, node: Node) -> str:
         return noted if node.is_held_and_down else own if noted in (HELD, own) and _is_in_use(service, own) else UNKNOWN
     # The store refuses the file of such a node, as AtlasDB refuses a hold.
     is_stopped = node.is_absent and node.is_down and not node.running
-    if is_stopped and own == EMBEDDED and service.invalidated and service.record.began != REVERSE:
+    if is_stopped and own == EMBEDDED and service.invalidated and service.state is not ServiceState.ROLLING_BACK:
         return HELD
     has_old_process = own != EMBEDDED and own == goal_of(service) and node.process.older_than_file
     return own if noted == own or (_is_in_use(service, own) and not has_old_process) else UNKNOWN
@@ -116,12 +117,13 @@ def _may_start_unseen(service: Service, node: Node) -> bool:
 
 def is_open(service: Service) -> bool:
     """Whether the unfinished run has taken all proofs that let nodes start at its goal, and they still hold."""
-    if service.request.direction == REVERSE:
+    if service.request.procedure.reactivates_bound:
         return service.live
     if not _was_opened(service):
         return service.turns_around or service.is_joined
     # Only a rename depends on what a node did before it was held: it may have used the old namespace.
-    gone = [node.name for node in service.read if node.is_held_and_down and service.request.direction == MIGRATE]
+    held = [node.name for node in service.read if node.is_held_and_down]
+    gone = held if service.request.procedure.starts_embedded else []
     return all(side in (HELD, goal_of(service)) for name, side in sides_that_count(service).items() if name not in gone)
 
 
@@ -150,8 +152,8 @@ def _relies_on_record(service: Service) -> bool:
 def _stays_on_timelock(service: Service) -> bool:
     """Whether the run only starts or restarts nodes of a migrated service, which all have one counter."""
     request = service.request
-    is_migrated = service.invalidated and not service.record.unfinished and not service.embedded
-    return request.direction == NEW_LIST and not request.puts_back and is_migrated
+    is_migrated = service.invalidated and service.arrival not in (Arrival.NONE, Arrival.PARTIAL)
+    return request.procedure.keeps_namespace and not request.puts_back and is_migrated
 
 
 def why_absent(node: Node) -> Refusal | None:
@@ -171,7 +173,7 @@ def unlisted_sides(service: Service) -> dict[str, str]:
     record, listed = service.record, {*service.names, *service.absent}
     if listed.issuperset(service.sides_on_record):
         return {}
-    is_begun = record.began == MIGRATE and service.live
+    is_begun = service.state.is_migrating and service.live
     return {
         name: side
         for name, side in sides_now(service).items()
@@ -185,7 +187,7 @@ def accounted_for(service: Service) -> list[str]:
         return []
     request, record, sides, goal = service.request, service.record, sides_now(service), goal_of(service)
     # A node on TimeLock beside an active store means that the store has lost its invalidation.
-    has_lost = request.direction == MIGRATE and service.state == ACTIVE and not record.client_may_migrate
+    has_lost = request.procedure.starts_embedded and service.store_state == ACTIVE and not record.client_may_migrate
     return [name for name, side in sides.items() if side == HELD or (side == goal and not has_lost)]
 
 
@@ -200,18 +202,18 @@ def without_absent(service: Service, course_of: Callable[[Service], Course]) -> 
     rest = replace(
         service, nodes=tuple(node for node in service.nodes if node.name not in absent), absent=tuple(absent)
     )
-    if not (absent and rest.nodes and service.state):
+    if not (absent and rest.nodes and service.store_state):
         return service, whole
     down, goal = [node.name for node in rest.nodes if not node.serves], goal_of(service)
     # Unless a run has ended from this bound, an absent node may have a block of the store still.
-    has_arrived = _stays_on_timelock(service) and has_ended(service)
+    has_arrived = _stays_on_timelock(service) and service.handover is Handover.FINISHED
     if has_arrived and down and {sides_now(service)[name] for name in absent} <= {HELD, goal}:
         # No node that serves is stopped while another one is missing.
         course = course_of(rest)
         stop = tuple(name for name in course.stop if name in down)
         return rest, replace(course, stop=stop, turns=(down,), left_out=absent)
     goes_on = (service.record.unfinished or service.is_joined) and not check_no_other_procedure(service)
-    if goes_on and service.request.direction in (MIGRATE, REVERSE, RENAME):
+    if goes_on and not service.request.procedure.keeps_namespace:
         course, sides = course_of(rest), sides_that_count(service)
         goes_forward = course.todo in MOVES and not service.request.puts_back
         if goes_forward and _can_go_on(service, rest, {**absent, **course.left_out}):
@@ -242,7 +244,7 @@ def _can_go_on(service: Service, rest: Service, left_out: Mapping[str, Refusal])
     goal, known = goal_of(service), accounted_for(service)
     # A rename must then see the old namespace unused, which takes the end of every session.
     has_session = any(node.running for node in service.nodes if node.name in rest.absent)
-    if service.request.direction == RENAME and has_session and not is_open(service):
+    if service.request.procedure.enters_new_namespace and has_session and not is_open(service):
         return False
     # The run holds each node that it reaches, and proves it gone.
     nodes = {node.name: Standing(serves=node.serves and side_of(node) == goal) for node in rest.nodes}
@@ -263,4 +265,4 @@ def _can_go_back(rest: Service, sides: Mapping[str, str]) -> bool:
 
 def quorum_to_go_on(service: Service) -> int:
     """How many nodes it takes for a rollback to make the bound live: fewer would elect no leader."""
-    return service.quorum if service.request.direction == REVERSE and not service.live else 1
+    return service.quorum if service.request.procedure.reactivates_bound and not service.live else 1

@@ -15,7 +15,7 @@ from ..refusal import Refusal
 from ..run.journal_line import Witness
 from ..stores.clients.sessions import SeenSessions
 from ..stores.record import FlatRecord
-from .course import MIGRATE
+from .procedure import Procedure
 
 
 class Punch(TypedDict):
@@ -133,6 +133,6 @@ def asks_for_fence(store: StoreLook) -> bool:
     return bool((store.get("fence") or {}).get("new"))
 
 
-def will_be_fenced(store: StoreLook, direction: str) -> bool:
-    """Whether a run in this ``direction`` shuts the old login out."""
-    return asks_for_fence(store) and direction == MIGRATE
+def will_be_fenced(store: StoreLook, procedure: Procedure) -> bool:
+    """Whether a run of this ``procedure`` shuts the old login out."""
+    return asks_for_fence(store) and procedure.may_fence

@@ -9,16 +9,16 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import NamedTuple
 
-from ..bound import ACTIVE
 from ..findings import Finding, note
 from ..node.files.epoch import SERVER_LIST
 from ..timelock.servers import in_order
 from .checks.first_start import has_ended, has_served
-from .checks.manual_migration import needed_repair
 from .checks.timelock_checks import highest_known
 from .course import MIGRATE, NEW_LIST, RENAME, REVERSE
 from .facts import Service
 from .nodes import HELD
+from .procedure import Procedure, select_procedure
+from .service_state import ServiceState
 
 RESUME, ABORT = "resume", "abort"
 
@@ -34,6 +34,11 @@ class Choice(NamedTuple):
     puts_back: bool = False
     starts_only: bool = False
 
+    @property
+    def procedure(self) -> Procedure:
+        """The procedure that is chosen, or with ``puts_back`` the one to undo."""
+        return select_procedure(self.direction, self.rehearsal, self.repair)
+
 
 START_NODES = Choice(NEW_LIST, starts_only=True)
 
@@ -48,7 +53,7 @@ def choose(way_out: str, service: Service, highest_issued: str | None = None) ->
 
     ``highest_issued`` is given if the operator says that TimeLock is lost, and is empty if no number is named.
     """
-    if service.state is None:
+    if service.store_state is None:
         return None
     service = asking(service, Choice())
     if service.is_cornered and highest_issued is None and (onward := _to_turn_around(service)):
@@ -62,46 +67,48 @@ def choose(way_out: str, service: Service, highest_issued: str | None = None) ->
 def _is_left_held(service: Service) -> bool:
     """Return whether workloads of an embedded service are held, although no run is unfinished."""
     held = [node for node in service.read if node.mode == HELD]
-    is_embedded = service.state == ACTIVE and len(service.embedded) == len(service.nodes)
-    return bool(held) and is_embedded and not service.record.unfinished and all(node.workload for node in held)
+    return service.state is ServiceState.LEFT_HELD and bool(held) and all(node.workload for node in held)
 
 
 def _to_turn_around(service: Service) -> Choice | None:
     """Return the procedure that joins an absent node where it may live; None if putting the others back does that."""
-    if service.record.began == RENAME:
+    if service.state is ServiceState.RENAMING:
         return Choice(RENAME, rename_to=service.record.document.get("renamed_from"))
     return None if _is_still_on_timelock(service) else Choice()
 
 
 def _to_resume(service: Service, highest_issued: str | None) -> Choice | None:
     record = service.record
-    if record.began == REVERSE:
+    if service.state is ServiceState.ROLLING_BACK:
         return _rollback(service, highest_issued)
-    if record.began == RENAME:
+    if service.state is ServiceState.RENAMING:
         return Choice(RENAME, rename_to=record.document.get("rename_to"))
-    if record.began == MIGRATE:
+    if service.state.is_migrating:
         begun = Choice(repair=bool(record.document.get("repair")), rehearsal=record.rehearsal)
         # Only another procedure can go on from a store that somebody else has invalidated.
-        is_overtaken = (needed_repair(service) and not begun.repair) or (begun.rehearsal and service.invalidated)
+        is_overtaken = (service.needed_repair and not begun.repair) or (begun.rehearsal and service.invalidated)
         return None if is_overtaken else begun
     # The inventory's list may be one that no run has begun to bring.
     if _list_begun(service) == in_order(list(service.request.servers)):
         return Choice(NEW_LIST)
-    return START_NODES if _is_migrated(service) and not all(node.serves for node in service.nodes) else None
+    has_node_to_start = service.state is ServiceState.MIGRATED and not all(node.serves for node in service.nodes)
+    return START_NODES if has_node_to_start else None
 
 
 def _to_abort(service: Service, highest_issued: str | None) -> Choice | None:
     """A run that cannot be undone is finished, since only that brings the service up."""
     record = service.record
-    if takes_nodes_along(service):
+    if service.state is ServiceState.JOINING:
         return _to_resume(service, highest_issued)
-    if record.began == MIGRATE:
-        return Choice(puts_back=True) if service.state == ACTIVE else _rollback(service, highest_issued)
-    if record.began == REVERSE:
+    if service.state is ServiceState.MIGRATING:
+        return Choice(puts_back=True)
+    if service.state is ServiceState.HANDING_OVER:
+        return _rollback(service, highest_issued)
+    if service.state is ServiceState.ROLLING_BACK:
         rollback = _rollback(service, highest_issued)
         can_be_undone = rollback.highest_issued is None and _is_still_on_timelock(service)
         return rollback._replace(puts_back=can_be_undone)
-    if record.began == RENAME:
+    if service.state is ServiceState.RENAMING:
         if service.is_forwarded and not record.document.get("renames_back"):
             return Choice(RENAME, rename_to=record.document.get("renamed_from"))
         return Choice(RENAME, rename_to=service.renaming_to, puts_back=not service.may_be_renamed)
@@ -110,11 +117,6 @@ def _to_abort(service: Service, highest_issued: str | None) -> Choice | None:
     # A node that has its new file has no kept one to be given back.
     is_switched_and_down = any(node.mode != HELD and not node.serves for node in service.nodes)
     return START_NODES if is_switched_and_down else Choice(NEW_LIST, puts_back=True)
-
-
-def takes_nodes_along(service: Service) -> bool:
-    """Whether the unfinished run brings further nodes to a service that an earlier one has migrated."""
-    return service.record.began == MIGRATE and service.invalidated and has_ended(service)
 
 
 def _rollback(service: Service, highest_issued: str | None) -> Choice:
@@ -136,7 +138,7 @@ def number_to_vouch_for(service: Service) -> str | None:
 
 def _number_on_record(service: Service) -> str | None:
     number = service.record.document.get("highest_issued")
-    return str(number) if number and service.record.began == REVERSE else None
+    return str(number) if number and service.state is ServiceState.ROLLING_BACK else None
 
 
 def timelock_is_away(service: Service) -> bool:
@@ -155,19 +157,13 @@ def _is_still_on_timelock(service: Service) -> bool:
     return not (service.live or service.embedded or undoes_a_migration) and has_served(service)
 
 
-def _is_migrated(service: Service) -> bool:
-    """Whether the service is on TimeLock. A rolling restart may have left a node held."""
-    is_there = service.invalidated and bool(service.read) and not service.embedded
-    return (service.done or is_there) and not needed_repair(service)
-
-
 def _list_begun(service: Service) -> list[str] | None:
     """The list of TimeLock's servers that a run began to bring, and has not ended with.
 
     Before 0.4.0 the record did not name it. Then the nodes tell what the run that has left its lock was.
     """
     record = service.record
-    if not _is_migrated(service):
+    if service.state is not ServiceState.MIGRATED:
         return None
     if "new_list" in record.document:
         return in_order(record.document.get("new_list") or []) or None
@@ -187,15 +183,17 @@ def _describe_choice(way_out: str, service: Service, choice: Choice | None) -> l
         return [f"a run began to bring the list {', '.join(begun)}. With that in timelock_server_urls it is resumed"]
     if choice is None:
         said = f"no run of it is unfinished, so there is nothing to {way_out}"
-        return [f"{said}. It is on TimeLock: reverse.yml rolls it back" if way_out == ABORT and service.done else said]
+        may_roll_back = way_out == ABORT and service.has_arrived
+        return [f"{said}. It is on TimeLock: reverse.yml rolls it back" if may_roll_back else said]
     if service.turns_around:
         return ["it cannot go back while an absent node may live on its namespace, so the other nodes join that one"]
-    if choice.direction == NEW_LIST and choice != Choice(NEW_LIST) and _list_begun(service):
+    if choice.procedure.keeps_namespace and choice != Choice(NEW_LIST) and _list_begun(service):
         return ["nodes that have another list of servers keep it: server_list.yml brings the inventory's list to all"]
-    if way_out == ABORT and choice.direction == service.record.began == REVERSE and not choice.puts_back:
+    finishes_rollback = choice.procedure.reactivates_bound and not choice.puts_back
+    if way_out == ABORT and service.state is ServiceState.ROLLING_BACK and finishes_rollback:
         return ["its rollback cannot be undone, and is finished: migrate.yml takes it to TimeLock afterwards"]
     if way_out == ABORT and service.may_be_renamed and not service.is_forwarded:
         return ["nothing shows how far its rename had come, so that is finished. It can be renamed back afterwards"]
-    if way_out == ABORT and takes_nodes_along(service):
+    if way_out == ABORT and service.state is ServiceState.JOINING:
         return ["it was on TimeLock before its unfinished run, so that run is finished: reverse.yml rolls it back"]
     return []

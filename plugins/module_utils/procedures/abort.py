@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ..planning.course import NEW_LIST, WAS_PUT_BACK
+from ..planning.course import WAS_PUT_BACK
 from ..refusal import Refusal
 from .checks.migration import proofs_of_nodes
 from .coordinator import Coordinator, release, update_record
@@ -31,7 +31,7 @@ def check_restorable(caller: Coordinator, inputs: StepInput) -> Decision:
     if decision.way != RESTORE:
         why = describe_left(decision.way, context.nodes, inputs.offline, []).words
         raise Refusal("plan-stale", f"The service is not as it was planned: {why}.", "See what its status is now.")
-    if context.direction != NEW_LIST:
+    if not context.procedure.keeps_namespace:
         update_record(caller, context, sides_to_record(inputs, decision.nodes, context.origin))
     return decision
 
@@ -41,6 +41,6 @@ def abort_report(caller: Coordinator, inputs: StepInput) -> Released:
     context = inputs.context
     with caller.as_part_of("go_back"):
         proofs_of_nodes(context.nodes, inputs.put_back)
-    if context.direction == NEW_LIST:
+    if context.procedure.keeps_namespace:
         return release(caller, context, {"new_list": None})
     return release(caller, context, {"unfinished": False, "outcome": WAS_PUT_BACK})

@@ -11,9 +11,10 @@ from typing import TypedDict, cast
 
 from ..look import NodeLook
 from ..planning.checks.client_migration import AUTOMATED
-from ..planning.course import GO_BACK, MIGRATE, REHEARSE, RENAME, ROLLING
+from ..planning.course import GO_BACK, MIGRATE, ROLLING
 from ..planning.node_state import NodeState, states_of
 from ..planning.nodes import HELD, Node
+from ..planning.procedure import get_procedure
 from ..planning.service_plan import PlanResult, ServicePlan
 from ..proofs import age
 from ..refusal import Refusal
@@ -134,8 +135,10 @@ def _idle_period(coordinator: Variables) -> Result | None:
 def _is_fenced(settings: Settings, plan: ServicePlan) -> bool:
     """Whether the old login is shut out by this run, or may have been by the one that it restores."""
     if plan.todo == GO_BACK:
-        return settings["direction"] == MIGRATE and (plan.record or {}).get("rehearsal") != ROLLING and bool(plan.fence)
-    return plan.todo in (MIGRATE, REHEARSE) and plan.rehearsal != ROLLING and bool(plan.fence)
+        procedure, rehearsal = get_procedure(settings["direction"]), (plan.record or {}).get("rehearsal")
+    else:
+        procedure, rehearsal = plan.procedure, plan.rehearsal
+    return procedure.may_fence and rehearsal != ROLLING and bool(plan.fence)
 
 
 def served_for(stops: Sequence[Result]) -> float:
@@ -154,7 +157,7 @@ def _first_nodes(settings: Settings, plan: ServicePlan) -> Sequence[str]:
     All start together in a rollback, and where a node has served so before: one that fails keeps no other down.
     """
     migrates_itself = settings.get("direction") == MIGRATE and settings.get("procedure") == AUTOMATED
-    is_tried = plan.resuming and (plan.renamed if plan.todo == RENAME else plan.has_served)
+    is_tried = plan.resuming and (plan.renamed if plan.procedure.enters_new_namespace else plan.has_served)
     if (settings.get("start_together") or is_tried or plan.renames_back) and not migrates_itself:
         return settings["nodes"]
     return plan.start_first or settings["nodes"][:1]

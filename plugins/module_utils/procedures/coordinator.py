@@ -17,7 +17,6 @@ from ..operations.handover_record import handover_record
 from ..operations.kvs_sessions_info import kvs_sessions_info
 from ..operations.timelock_info import timelock_info
 from ..operations.timestamp_info import timestamp_info
-from ..planning.course import RENAME
 from ..run.journal import EFFECTS
 from ..run.operation import Call, Caller, Result, went_wrong
 from ..stores.interface import STORE_AWAY
@@ -128,7 +127,7 @@ def _may_be_on_old_namespace(caller: Caller, context: ServiceContext) -> bool:
     one. Even an idle client takes a timestamp within timelock_idle_seconds.
     """
     plan = context.plan
-    if context.direction != RENAME or len(plan.nodes_to_stop) + len(plan.absent) < len(plan.nodes):
+    if not context.procedure.enters_new_namespace or len(plan.nodes_to_stop) + len(plan.absent) < len(plan.nodes):
         return False
     before = ask_timelock(caller, context)
     return not ask_timelock(caller, context, moved_since=before, moved_seconds=context.idle_seconds)["moved"]

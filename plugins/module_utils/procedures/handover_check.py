@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from ..planning.procedure import get_procedure
 from ..planning.service_plan import ServicePlan
 from ..run.operation import Caller, Result, operation
 from ..timelock.servers import in_order
@@ -65,7 +66,7 @@ def _left(_plan: ServicePlan, params: dict) -> dict:
 
 def _retreat(plan: ServicePlan, params: dict) -> dict:
     lock, planned = Lock.of(params["lock"]), plan if params["plan"] else None
-    return {"way": decision.decide_by_step(planned, lock, params["step"], params["direction"])}
+    return {"way": decision.decide_by_step(planned, lock, params["step"], get_procedure(params["direction"]))}
 
 
 def _given_back(plan: ServicePlan, params: dict) -> dict:

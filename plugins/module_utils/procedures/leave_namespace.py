@@ -10,7 +10,6 @@ from typing import Any
 
 from ..operations.timestamp_info import timestamp_info
 from ..planning.checks.numbers import highest_of_rename
-from ..planning.course import REVERSE
 from ..run.operation import Result
 from ..timelock.cluster import clocks_ahead, is_idle
 from .checks.migration import are_young
@@ -34,7 +33,7 @@ def quiet_stop(caller: Coordinator, inputs: StepInput) -> Idle:
     idle.left = ask_old_namespace(caller, context, quiet_since=began.left, quiet_seconds=0)
     idle.nodes = _nodes_to_configure(inputs)
     # A rollback gives the nodes their files next. A rename does so after its read back.
-    changes = leave_for_goal(inputs) if context.direction == REVERSE else sides_to_record(inputs)
+    changes = leave_for_goal(inputs) if context.procedure.reactivates_bound else sides_to_record(inputs)
     update_record(caller, context, changes)
     idle.left = take_last_timestamp(caller, context, idle)
     idle.young = are_young(idle.proofs, context.max_proof_age)

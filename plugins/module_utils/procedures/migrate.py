@@ -10,7 +10,6 @@ from ..operations.timelock_fast_forward import timelock_fast_forward
 from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_invalidate import timestamp_invalidate
 from ..planning.checks.client_migration import AUTOMATED
-from ..planning.course import RENAME
 from ..run.operation import Result, went_wrong
 from ..stores.record import Document
 from .checks import migration as checks
@@ -56,7 +55,7 @@ def fast_forward(caller: Coordinator, inputs: StepInput) -> Forwarded:
     )  # fmt: skip
     forwarded = caller.begin(Forwarded.of(answer))
     # A rename's TS does not come from the store, which may never have held a number.
-    if inputs.plan.todo != RENAME:
+    if not inputs.plan.procedure.enters_new_namespace:
         checks.ts_of(inputs.plan, bound.store, forwarded.fresh_timestamp)
     # A deployment undoes the hold of a workload from anywhere, so that is proved again right before the invalidation.
     is_perishable = any(proof.get("is_perishable") for proof in bound.proofs)
@@ -142,7 +141,7 @@ def restart_first(caller: Coordinator, inputs: StepInput) -> FirstStart:
 def report(caller: Coordinator, inputs: StepInput) -> Released:
     """Require that all nodes serve, then record the outcome and release the lock."""
     first = inputs.first_start
-    with caller.as_part_of("own_migration" if inputs.context.procedure == AUTOMATED else "restart_first"):
+    with caller.as_part_of("own_migration" if inputs.context.planned_procedure == AUTOMATED else "restart_first"):
         checks.require_succeeded(list(first.starts), list(first.starts.values()))
     with caller.as_part_of("restart_others"):
         if failure := first_failure(inputs, inputs.online):
@@ -159,7 +158,7 @@ def record_end(caller: Coordinator, inputs: StepInput, last: FirstStart | ReadBa
     migrated: Document = {"outcome": "migrated", "own_migration": False, "repair": None}
     end: Document = {
         "unfinished": False,
-        **(renamed if inputs.plan.todo == RENAME else migrated),
+        **(renamed if inputs.plan.procedure.enters_new_namespace else migrated),
         "numbers": {"fresh": str(last.fresh_timestamp)},
     }
     return release(caller, context, end, last.store["identity"])

@@ -13,7 +13,7 @@ from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_trial import timestamp_trial
 from ..planning.checks.client_migration import AUTOMATED
 from ..planning.checks.second_service import SECOND_SERVICE
-from ..planning.course import GO_BACK, MIGRATE, NEW_LIST, RENAME, REVERSE
+from ..planning.course import GO_BACK
 from ..planning.service_plan import ServicePlan
 from ..stores.clients.sessions import HOSTS
 from ..stores.interface import INVALIDATE, LET_IN, OPEN, RESTORE, SHUT_OUT
@@ -35,7 +35,7 @@ def lock(caller: Coordinator, inputs: StepInput) -> Lock:
     require_planned(inputs.plan)
     _require_others_gone(caller, context)
     # A rolling restart on TimeLock needs no proof before it starts a node, even one that was held.
-    sides = leave_for_goal(inputs)["sides"] if context.direction == NEW_LIST else sides_at_lock(inputs.plan)
+    sides = leave_for_goal(inputs)["sides"] if context.procedure.keeps_namespace else sides_at_lock(inputs.plan)
     taken = update_record(
         caller, context, {}, "taken", take_over=context.take_over, obeyed_epoch=context.obeyed_epoch,
         planned_epoch=record.get("epoch", 0), sides=sides, planned_sides=record.get("sides"),
@@ -64,7 +64,7 @@ def prepare(caller: Coordinator, inputs: StepInput) -> Intent:
     if inputs.plan.todo == GO_BACK:
         _prepare_to_go_back(caller, inputs, intent)
     else:
-        (prepare_list if context.direction == NEW_LIST else _prepare_outage)(caller, inputs, intent)
+        (prepare_list if context.procedure.keeps_namespace else _prepare_outage)(caller, inputs, intent)
     intent.parts = {node: _part_of(node, context)._asdict() for node in context.nodes}
     return intent
 
@@ -74,8 +74,8 @@ def _prepare_to_go_back(caller: Coordinator, inputs: StepInput, intent: Intent) 
     context = inputs.context
     changes: Document = {"aborted": True, **_bound_before(inputs.plan), **sides_to_record(inputs)}
     changes.update(_fenced_service(context))
-    intent.document = update_record(caller, context, {} if context.direction == NEW_LIST else changes)["document"]
-    if context.direction in (REVERSE, RENAME):
+    intent.document = update_record(caller, context, {} if context.procedure.keeps_namespace else changes)["document"]
+    if context.procedure.leaves_namespace:
         require_timelock_above(inputs.plan, ask_timelock(caller, context, context.left_namespace)["fresh_timestamp"])
 
 
@@ -87,7 +87,7 @@ def _prepare_outage(caller: Coordinator, inputs: StepInput, intent: Intent) -> N
     context, plan = inputs.context, inputs.plan
     sides = sides_to_record(inputs, (node for turn in plan.turns for node in turn), context.origin)
     intent.document = update_record(caller, context, {**_intent(context), **sides})["document"]
-    if context.direction in (MIGRATE, REVERSE):
+    if context.procedure.changes_bound:
         _try_the_store(caller, context)
     if plan.rehearsal:
         return
@@ -95,7 +95,7 @@ def _prepare_outage(caller: Coordinator, inputs: StepInput, intent: Intent) -> N
         answer = ask_timelock(caller, context, context.left_namespace)
         require_timelock_above(plan, highest_of_namespaces(caller, context, answer["fresh_timestamp"]))
         intent.idle = idle_period(context, answer).as_dict()
-    if context.direction == RENAME:
+    if context.procedure.enters_new_namespace:
         ask_timelock(caller, context)
 
 
@@ -103,10 +103,10 @@ def _try_the_store(caller: Coordinator, context: ServiceContext) -> None:
     """Refuse if the store rejects what the run cannot do without, and warn if it rejects what the run may need."""
     plan, kvs = context.plan, context.kvs
     rollback = [RESTORE, LET_IN, *([OPEN] if context.reverse_opens_store else [])]
-    by_client = context.direction == MIGRATE and plan.migration == AUTOMATED
+    by_client = context.procedure.starts_embedded and plan.migration == AUTOMATED
     before = [SHUT_OUT, OPEN] if by_client and timestamp_info(caller, kvs=kvs)["guarded"] else [SHUT_OUT]
     changes = [*before, INVALIDATE, *rollback]
-    if context.direction == REVERSE:
+    if context.procedure.reactivates_bound:
         changes = rollback
         # The nodes serve before the store is opened, so that must not keep a service down.
         is_urgent = plan.down or plan.resuming or plan.highest_issued is not None
@@ -145,7 +145,7 @@ def _intent(context: ServiceContext) -> Document:
         "task_files": plan.task_files,
         "repair": plan.repair,
         "rehearsal": plan.rehearsal,
-        "rename_to": context.namespace if context.direction == RENAME else None,
+        "rename_to": context.namespace if context.procedure.enters_new_namespace else None,
         "renamed_from": plan.renamed_from,
         "renames_back": bool(plan.renames_back),
         "highest_issued": plan.highest_issued,
@@ -166,7 +166,7 @@ def _fenced_service(context: ServiceContext) -> Document:
     if found := next((one["found"] for one in plan.drifted if one["code"] == SECOND_SERVICE), None):
         return {"fenced_service": found}
     # The plan lets the old login in again only if the operator says that this service has ended.
-    lets_in = context.direction == REVERSE or (context.direction == MIGRATE and plan.todo == GO_BACK)
+    lets_in = context.procedure.reactivates_bound or (context.procedure.may_fence and plan.todo == GO_BACK)
     return {"fenced_service": None} if (plan.record or {}).get("fenced_service") and (lets_in or not plan.fence) else {}
 
 
@@ -190,8 +190,8 @@ def _gets_new_list(node: str, context: ServiceContext) -> bool:
     """Return whether the run brings a list, or is a migration that starts a node which was held with another one."""
     used = context.plan.used_servers.get(node)
     has_another = used is not None and in_order(list(used)) != in_order(context.timelock["servers"])
-    is_taken_along = context.direction == MIGRATE and node not in context.plan.corrected
-    return context.direction == NEW_LIST or (is_taken_along and has_another)
+    is_taken_along = context.procedure.starts_embedded and node not in context.plan.corrected
+    return context.procedure.keeps_namespace or (is_taken_along and has_another)
 
 
 def _nodes_to_stage(plan: ServicePlan) -> list[str]:

@@ -66,7 +66,7 @@ def list_report(caller: Coordinator, inputs: StepInput) -> Released:
 def _states_after(caller: Coordinator, inputs: StepInput, turns: Sequence[Sequence[str]]) -> Mapping[str, Result]:
     """Whether each node serves. Refuses with the first thing that went wrong in one of ``turns``."""
     nodes = inputs.context.nodes
-    after_stop = [inputs.online] if inputs.context.direction == NEW_LIST else [inputs.tried, inputs.put_back]
+    after_stop = [inputs.online] if inputs.context.procedure.keeps_namespace else [inputs.tried, inputs.put_back]
     with caller.as_part_of("node_by_node"):
         for node in chain.from_iterable(turns):
             parts = ([inputs.offline] if node in inputs.plan.nodes_to_stop else []) + after_stop

@@ -10,7 +10,6 @@ import re
 from collections.abc import Iterable, Sequence
 
 from ..node.failed_start.kinds import OF_ONE_NODE
-from ..planning.course import RENAME
 from ..planning.nodes import HELD, NOT_WRITABLE
 from ..planning.service_plan import ServicePlan
 from ..planning.starts import EMBEDDED, UNKNOWN, Standing, Starts, decide_starts
@@ -166,7 +165,7 @@ def sides_to_record(inputs: StepInput, nodes: Iterable[str] = (), side: str = HE
     sides.update({node: context.goal for node in _with_file_for_goal(context) if sides[node] == HELD})
     sides.update(dict.fromkeys(nodes, side))
     opened = context.goal if is_open or context.plan.is_open or inputs.read_back.nodes or inputs.raised.nodes else None
-    renamed = context.plan.may_be_renamed or (context.direction == RENAME and opened is not None)
+    renamed = context.plan.may_be_renamed or (context.procedure.enters_new_namespace and opened is not None)
     changes: Sides = {"nodes": sides, "open": opened, "epoch": context.epoch, "renamed": renamed}
     return {"sides": {**sides_at_lock(context.plan), **changes}}
 
@@ -177,7 +176,7 @@ def _with_file_for_goal(context: ServiceContext) -> Sequence[str]:
     It may have taken timestamps there, and a later run that cannot read it would not know. A rehearsal starts it.
     """
     plan = context.plan
-    if context.direction == RENAME:
+    if context.procedure.enters_new_namespace:
         return plan.renamed if (plan.record or {}).get("rename_to") == context.namespace else ()
     read = [] if plan.embedded is None else [node for node in context.nodes if node not in plan.absent]
     return [node for node in read if (node in (plan.embedded or ())) == (context.goal == EMBEDDED)]

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 from ..look import Sibling
-from ..planning.course import MIGRATE, REVERSE
+from ..planning.procedure import Procedure, select_procedure
 from ..planning.service_plan import NOTHING, ServicePlan
 from ..planning.starts import EMBEDDED, timelock_side
 from ..run.operation import Result
@@ -51,8 +51,8 @@ class ServiceContext(NamedTuple):
     max_proof_age: float
     margin: str
     window_limit: float
-    procedure: str | None = None
-    """The procedure, by its name in table.py."""
+    planned_procedure: str | None = None
+    """The name of the procedure that the first plan has chosen. The role gives it as ``procedure``."""
     view: Result = NOTHING
     """Where the store's clients are seen, by the first plan."""
     session_wait: float = 0.0
@@ -84,10 +84,15 @@ class ServiceContext(NamedTuple):
         found = {key: context[key] for key in cls._fields if key in context}
         numbers = ("max_proof_age", "window_limit", "store_timeout", "steady_seconds", "idle_seconds")
         found.update({key: float(found[key]) for key in numbers if key in found})
-        found["plan"] = ServicePlan.of(context["plan"])
+        found.update(plan=ServicePlan.of(context["plan"]), planned_procedure=context.get("procedure"))
         if "down_since" in context:
             found["prepared"] = Outage(*(context[key] for key in Outage._fields))
         return cls(**found)
+
+    @property
+    def procedure(self) -> Procedure:
+        """The procedure that the run carries out now, or the unfinished one from which it restores the service."""
+        return select_procedure(self.direction, self.plan.rehearsal)
 
     @property
     def outage(self) -> Outage:
@@ -103,12 +108,12 @@ class ServiceContext(NamedTuple):
     @property
     def goal(self) -> str:
         """The side to which the run takes the service."""
-        return EMBEDDED if self.direction == REVERSE or self.plan.rehearsal else timelock_side(self.namespace)
+        return EMBEDDED if self.procedure.ends_embedded else timelock_side(self.namespace)
 
     @property
     def origin(self) -> str:
         """The side on which the service was."""
-        return EMBEDDED if self.direction == MIGRATE else timelock_side(self.left_namespace)
+        return EMBEDDED if self.procedure.starts_embedded else timelock_side(self.left_namespace)
 
 
 class Part(NamedTuple):

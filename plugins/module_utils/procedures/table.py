@@ -18,7 +18,8 @@ from ansible.module_utils.common.yaml import yaml_load
 
 from ..operations import timelock_info
 from ..planning.checks.client_migration import AUTOMATED
-from ..planning.course import GO_BACK, MIGRATE, MOVES, NEW_LIST, REHEARSE, RENAME, REVERSE, ROLLING, START
+from ..planning.course import MIGRATE, MOVES, NEW_LIST, REHEARSE, ROLLING, START
+from ..planning.procedure import get_procedure, select_procedure
 from ..planning.service_plan import PlanResult, ServicePlan, service_plans
 from ..run.operation import Result
 from . import (
@@ -135,33 +136,13 @@ SHORT = {name: step.short for name, step in STEPS.items()}
 
 STOPS = ("stop", "quiet_stop")
 
-AUTOMATIC_ROLLBACK = "turn back"
-"""The rollback that a migration takes by itself, if its first node does not come to serve."""
-
-RENAME_BACK = "rename back"
-"""The rename to the old namespace that a rename takes by itself, if its first node does not come to serve."""
-
-PROCEDURES = {
-    MIGRATE: "migrate",
-    AUTOMATED: "automated",
-    REVERSE: "reverse",
-    AUTOMATIC_ROLLBACK: "rollback/automatic",
-    RENAME: "rename",
-    RENAME_BACK: "rollback/rename_back",
-    NEW_LIST: "new_list",
-    REHEARSE: "rehearse",
-    ROLLING: "rolling",
-    GO_BACK: "abort",
-}
-"""The task file of each procedure."""
-
 _ROLE = Path(__file__).parents[3] / "roles/timelock/tasks"
 
 
 @lru_cache(maxsize=None)
 def _includes(procedure: str) -> dict[str, Mapping[str, Any]]:
     """The task that begins each step of ``procedure``, in order. Its name is the title, such as (3/9) Read TS."""
-    tasks = yaml_load((_ROLE / f"{PROCEDURES[procedure]}.yml").read_text(encoding="utf-8"))
+    tasks = yaml_load((_ROLE / f"{get_procedure(procedure).task_file}.yml").read_text(encoding="utf-8"))
     first: dict[str, Mapping[str, Any]] = {}
     for task in tasks:
         if (step := task.get("vars", {}).get("timelock_step")) not in (None, PUT_BACK):
@@ -200,10 +181,19 @@ def procedure_taken(todo: str, reached: list[str]) -> str:
 
 def playbook_of_run(direction: str, rehearsing: bool, repair: bool) -> str:
     """The playbook of a procedure, as the nodes are told."""
-    of_migration = "rehearse.yml" if rehearsing else "repair.yml" if repair else "migrate.yml"
-    return {REVERSE: "reverse.yml", RENAME: "rename_namespace.yml", NEW_LIST: "server_list.yml"}.get(
-        direction, of_migration
-    )
+    return select_procedure(direction, rehearsing, repair).playbook
+
+
+def get_procedure_for_role(direction: str, is_undone: bool = False) -> Result:
+    """Return what the roles ask of a procedure, or of the one that undoes it. This is the filter get_procedure."""
+    requested = get_procedure(direction)
+    procedure = requested.undone_by if is_undone and requested.undone_by else requested
+    return {key: getattr(procedure, key) for key in _FOR_ROLES}
+
+
+_FOR_ROLES = (
+    "name", "direction", "playbook", "starts_embedded", "reactivates_bound", "enters_new_namespace", "keeps_namespace",
+)  # fmt: skip
 
 
 def title(step: str, procedure: str = MIGRATE) -> str:
@@ -215,4 +205,4 @@ def title(step: str, procedure: str = MIGRATE) -> str:
 def steps_for_role(procedure: str) -> Result:
     """The result of the filter handover_steps."""
     titles = {step: include["name"] for step, include in _includes(procedure).items()}
-    return {"files": [PROCEDURES[procedure]], "titles": titles}
+    return {"files": [get_procedure(procedure).task_file], "titles": titles}

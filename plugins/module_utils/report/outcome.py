@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from ..bound import ACTIVE
-from ..planning.outputs.verdict import DONE as OUTCOME_OF, FAILED, MIGRATED, as_text
+from ..planning.outputs.verdict import FAILED, as_text
 from ..planning.service_plan import ServicePlan, service_plans
 from ..procedures.table import PUT_BACK
 from ..run import journal
@@ -57,7 +57,7 @@ def ended(lines: list[Line], plan: ServicePlan, earlier: Sequence[Part] = ()) ->
     last = part.steps[-1]
     well = _at(own, last, "handover_record", DONE)
     failed = effects[-1]["came"] not in DONE or any(line["step"] == PUT_BACK for line in effects)
-    told: dict = {"outcome": OUTCOME_OF.get(plan.todo, MIGRATED) if well else FAILED if failed else None}
+    told: dict = {"outcome": plan.procedure.outcome if well else FAILED if failed else None}
     read = _seen(own, "read", journal.LOOKS["timestamp_info"])
     told["ts"] = None if read is None else as_text(read.get("bound" if read.get("state") == ACTIVE else "backup"))
     fresh = _seen(own, "read_back", journal.LOOKS["timelock_info"])

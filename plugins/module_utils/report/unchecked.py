@@ -7,7 +7,8 @@
 from __future__ import annotations
 
 from ..findings import NOT_CHECKED, STORE_USE, UNCHECKED
-from ..planning.outputs.verdict import DONE, FAILED, MIGRATED
+from ..planning.outputs.verdict import FAILED
+from ..planning.procedure import OUTCOMES
 from ..planning.service_plan import ServicePlan
 from ..procedures.table import procedure_taken, steps_of, title
 from ..stores.clients.sessions import HOSTS, NODES
@@ -30,7 +31,7 @@ def unchecked(plan: ServicePlan, end: dict, servers: list, settings: dict) -> li
     has ``server_version`` (TimeLock's, or None) and ``validate_certs``.
     """
     if not end["steps"]:
-        touched = end["outcome"] in (MIGRATED, *DONE.values(), FAILED) and not end["already"]
+        touched = end["outcome"] in (*OUTCOMES, FAILED) and not end["already"]
         return [_NOT_WRITTEN] if touched else []
     of_service = [*_of_clients(plan), *_of_numbers(end), *_of_nodes(end), *_of_store(plan), *_of_notes(plan)]
     return [*of_service, *_of_timelock(servers, settings), *_not_reached(plan.todo, end)]

@@ -13,11 +13,11 @@ from pathlib import Path
 from jinja2 import Environment, FileSystemLoader, StrictUndefined
 from markupsafe import Markup
 
-from ...module_utils.planning.course import REVERSE
 from ...module_utils.planning.outputs import verdict
 from ...module_utils.planning.outputs.downtime import format_duration
 from ...module_utils.planning.outputs.expected import seconds_of
 from ...module_utils.planning.outputs.table import alike
+from ...module_utils.planning.procedure import MIGRATION, OUTCOMES, PROCEDURES, ROLLBACK
 from ...module_utils.planning.service_plan import ServicePlan
 from ...module_utils.procedures import table as steps
 from ...module_utils.report.outage import Part
@@ -26,16 +26,9 @@ from . import words
 from .charts import SERIES, charts, find_zero_step
 from .words import Reported
 
-_REVERSE = "reverse.yml"
-_VERBS = {
-    _REVERSE: verdict.REVERSED,
-    "rename_namespace.yml": verdict.RENAMED,
-    "server_list.yml": verdict.LISTED,
-    "rehearse.yml": verdict.REHEARSED,
-}
+_OUTCOME_BY_PLAYBOOK = {procedure.playbook: procedure.outcome for procedure in PROCEDURES}
 _WAYS_OUT = ("resume.yml", "abort.yml")
-_DONE = (verdict.MIGRATED, *verdict.DONE.values())
-_TONES = {**dict.fromkeys(_DONE, "good"), verdict.FAILED: "bad", "refused": "bad"}
+_TONES = {**dict.fromkeys(OUTCOMES, "good"), verdict.FAILED: "bad", "refused": "bad"}
 
 
 def page(report: dict) -> str:
@@ -44,10 +37,10 @@ def page(report: dict) -> str:
         loader=FileSystemLoader(Path(__file__).parent), autoescape=True, undefined=StrictUndefined, trim_blocks=True
     )
     environment.filters.update(moment=_moment, clock=_clock, grouped=words.grouped, seconds=_seconds)
-    way_back = report["playbook"] == _REVERSE
+    way_back = report["playbook"] == ROLLBACK.playbook
     told = {name: Reported(ServicePlan.of(one), one["status"], one["end"]) for name, one in report["services"].items()}
     services = [
-        _service(name, service, f"service-{number}", way_back or service.plan.todo == REVERSE)
+        _service(name, service, f"service-{number}", way_back or service.plan.procedure.reactivates_bound)
         for number, (name, service) in enumerate(told.items(), 1)
     ]
     outcomes = [service["end"]["outcome"] for service in services]
@@ -75,7 +68,7 @@ def _took(taken: list, expected: dict | None) -> str | None:
 def _headline(outcomes: list, playbook: str) -> str:
     if playbook in _WAYS_OUT:
         return ", ".join(f"{count} {what}" for what, count in Counter(outcomes).items())
-    what = _VERBS.get(playbook, verdict.MIGRATED)
+    what = _OUTCOME_BY_PLAYBOOK.get(playbook, MIGRATION.outcome)
     done = outcomes.count(what)
     noun = "service" if len(outcomes) == 1 else "services"
     if done == len(outcomes):

@@ -10,9 +10,19 @@ from typing import NamedTuple
 
 from ...module_utils.findings import ACCEPTED
 from ...module_utils.identity import Identity
-from ...module_utils.planning.course import GO_BACK, NEW_LIST, REHEARSE, RENAME, REVERSE, START
+from ...module_utils.planning.course import MOVES, RENAME, REVERSE
 from ...module_utils.planning.nodes import HELD
 from ...module_utils.planning.outputs import verdict
+from ...module_utils.planning.procedure import (
+    MIGRATION,
+    NAMESPACE_RENAME,
+    NODE_START,
+    REHEARSAL,
+    RESTORATION,
+    ROLLBACK,
+    SERVER_LIST_CHANGE,
+    Procedure,
+)
 from ...module_utils.planning.service_plan import ServicePlan
 from ...module_utils.procedures.table import PUT_BACK, steps_of
 from ...module_utils.report.history import BOUND, FRESH
@@ -87,7 +97,7 @@ def in_short(service: Reported) -> str:
     """A few sentences, each of which the journal of the run bears out."""
     end = service.end
     if end["already"]:
-        where = "back on its embedded timestamps" if end["outcome"] == verdict.REVERSED else "on TimeLock"
+        where = "back on its embedded timestamps" if end["outcome"] == ROLLBACK.outcome else "on TimeLock"
         return f"It was {where} before this run, which changed nothing."
     if end["outcome"] == verdict.NOT_BEGUN:
         return "The run ended before it came to this service. Nothing was touched."
@@ -116,11 +126,11 @@ def _proved(end: dict, kind: str) -> set:
 
 def _of_numbers(service: Reported) -> list:
     end, said = service.end, []
-    if service.plan.todo in (NEW_LIST, START, GO_BACK):
+    if service.plan.procedure.keeps_namespace or service.plan.procedure is RESTORATION:
         return []
-    if service.plan.todo == REVERSE:
+    if service.plan.procedure.reactivates_bound:
         return [f"The bound was made live at {grouped(end['restored_to'])}."] if end["restored_to"] else []
-    if end["ts"] and service.plan.todo == RENAME:
+    if end["ts"] and service.plan.procedure.enters_new_namespace:
         said.append(f"The last timestamp of the namespace {service.plan.renamed_from}, TS, was {grouped(end['ts'])}.")
     elif end["ts"]:
         said.append(f"The bound, TS, was {grouped(end['ts'])}: no timestamp above it had ever been issued.")
@@ -140,13 +150,13 @@ def _of_numbers(service: Reported) -> list:
 def _of_the_end(service: Reported) -> list:
     end = service.end
     where = {
-        verdict.MIGRATED: "on TimeLock",
-        verdict.RENAMED: f"on TimeLock with the namespace {service.plan.namespace}",
-        verdict.REVERSED: "on their embedded timestamps",
-        verdict.LISTED: "on TimeLock with the inventory's list of servers",
-        verdict.REHEARSED: "as before",
-        verdict.WAS_PUT_BACK: "as before",
-        verdict.STARTED: "on TimeLock",
+        MIGRATION.outcome: "on TimeLock",
+        NAMESPACE_RENAME.outcome: f"on TimeLock with the namespace {service.plan.namespace}",
+        ROLLBACK.outcome: "on their embedded timestamps",
+        SERVER_LIST_CHANGE.outcome: "on TimeLock with the inventory's list of servers",
+        REHEARSAL.outcome: "as before",
+        RESTORATION.outcome: "as before",
+        NODE_START.outcome: "on TimeLock",
     }
     if end.get("turned_back"):
         back = f"The bound was made live at {grouped(end['restored_to'])}."
@@ -156,7 +166,7 @@ def _of_the_end(service: Reported) -> list:
     if (end["failure"] or {}).get("step") in verdict.AFTER_THE_STEPS:
         return ["All its steps were done, but the last reading does not show the service as they left it."]
     if end["outcome"] not in where:
-        return [f"The service is not {verdict.TO_BE.get(service.plan.todo, 'migrated')}."]
+        return [f"The service is not {service.plan.procedure.participle}."]
     started = sorted(_proved(end, "serving") - _found_serving(end))
     served = sorted(_found_serving(end))
     said = [f"Only then did {', '.join(started)} start, and serve {where[end['outcome']]}."] if started else []
@@ -175,12 +185,12 @@ def _was_started(proof: dict) -> bool:
 def caption(service: Reported) -> str:
     """The caption of the timestamp chart, about the old and new source; empty if the run did not get that far."""
     end = service.end
-    if service.plan.todo == REVERSE:
+    if service.plan.procedure.reactivates_bound:
         above = "All that TimeLock gave out is below the bound that was made live; all that is taken now is above."
         return above if end["restored_to"] else ""
-    if not end["ts"] or service.plan.todo in (REHEARSE, NEW_LIST, START, GO_BACK):
+    if not end["ts"] or (service.plan.todo in MOVES and not service.plan.procedure.changes_source):
         return ""
-    is_rename = service.plan.todo == RENAME
+    is_rename = service.plan.procedure.enters_new_namespace
     old, new = ("old namespace", "the new one") if is_rename else ("old timestamp service", "TimeLock")
     return f"All that the {old} can have issued is at or below TS; all that {new} gives the service is above."
 
@@ -258,7 +268,7 @@ def _moving(service: Reported) -> list:
     started = [proof for proof in end["proofs"] if proof["kind"] == "serving" and proof["step"] != PUT_BACK]
     if not started or (end["failure"] or {}).get("step") == started[0]["step"]:
         return []
-    what = BOUND if service.plan.todo == REVERSE else FRESH
+    what = BOUND if service.plan.procedure.reactivates_bound else FRESH
     first, time = started[0]["step"], started[0]["time"]
     numbers = [one for one in end["numbers"] if one["what"] == what]
     before = [one["number"] for one in numbers if one["time"] <= time and one["step"] in _STEPS_BEFORE.get(first, ())]
@@ -284,7 +294,7 @@ _STEPS_BEFORE = {
 
 def _proof(service: Reported, proof: dict) -> dict:
     kind = proof["kind"]
-    claim, how = _how(service.plan.todo, proof)
+    claim, how = _how(service.plan.procedure, proof)
     before, after = {
         "sessions": lambda: (_seen(service), "no session but our own, and those named as no client"),
         "timelock": lambda: _timelock(service.end, proof),
@@ -294,14 +304,15 @@ def _proof(service: Reported, proof: dict) -> dict:
     return {"claim": claim, "how": how or _SESSIONS[view["kind"]], "before": before, "after": after}
 
 
-def _how(todo: str, proof: dict) -> tuple:
+def _how(procedure: Procedure, proof: dict) -> tuple:
     kind = proof["kind"]
-    if kind == "serving" and (proof["step"] == PUT_BACK or todo in (REHEARSE, GO_BACK)):
+    if kind == "serving" and (proof["step"] == PUT_BACK or procedure in (REHEARSAL, RESTORATION)):
         return _HOW_PUT_BACK
-    if todo == RENAME and kind == "timelock" and not _forwarded(proof):
+    if procedure.enters_new_namespace and kind == "timelock" and not _forwarded(proof):
         return _HOW_LEFT
-    back = todo == REVERSE or proof["step"] in steps_of(REVERSE)[1:]
-    return (_HOW_BACK if back and todo != RENAME and kind in _HOW_BACK else _HOW).get(kind, (kind, "–"))
+    is_rollback_step = proof["step"] in steps_of(REVERSE)[1:] and not procedure.enters_new_namespace
+    back = procedure.reactivates_bound or is_rollback_step
+    return (_HOW_BACK if back and kind in _HOW_BACK else _HOW).get(kind, (kind, "–"))
 
 
 def _seen(service: Reported) -> str:

@@ -30,8 +30,8 @@ timelock_request: >-
            'rehearsal': ('rolling' if timelock_rehearse_rolling | bool else 'whole')
                         if timelock_rehearsing | default(false) else none} }}
 timelock_reversing: >-
-  {{ timelock_request.direction in (['reverse', 'migrate'] if timelock_is_rolling_back else ['reverse']) }}
-timelock_renaming: "{{ timelock_request.direction == 'rename' }}"
+  {{ (timelock_request.direction | atlasdb.timelock.get_procedure(timelock_is_rolling_back)).reactivates_bound }}
+timelock_renaming: "{{ (timelock_request.direction | atlasdb.timelock.get_procedure).enters_new_namespace }}"
 timelock_new_namespace: >-
   {{ '' if not timelock_renaming else timelock_planned.renamed_from if timelock_is_rolling_back
      else timelock_request.rename_to | default(timelock_rename_to) }}
@@ -114,6 +114,7 @@ timelock_proofs_are_fresh: "{{ timelock_of_coordinator.timelock_forwarded.young 
 # After a failure: see tasks/failure/recover.yml. Only the end of a migration or rename may roll back.
 timelock_may_roll_back: false
 timelock_is_rolling_back: false
+timelock_undoing: "{{ timelock_request.direction | atlasdb.timelock.get_procedure(true) }}"
 timelock_needs_rollback: "{{ timelock_of_coordinator.timelock_recovery.turns_back | default(false) }}"
 timelock_needs_recovery: >-
   {{ timelock_has_failed and timelock_coordinator in ansible_play_hosts
@@ -127,7 +128,7 @@ timelock_next_nodes: "{{ timelock_of_coordinator.timelock_first_start.next | def
 # The proof that store and TimeLock were read back, without which a node refuses its new file. A client that is to
 # migrate itself gets the proofs that an invalidation would require. In a rollback the node has its file already.
 timelock_handover: >-
-  {{ timelock_part.run if timelock_settings.direction == 'reverse'
+  {{ timelock_part.run if (timelock_settings.direction | atlasdb.timelock.get_procedure).reactivates_bound
      else timelock_of_coordinator.timelock_client_migration.handover
        | default(timelock_of_coordinator.timelock_read_back.handover)
        | default(timelock_of_coordinator.timelock_read_back.first_handover) | default({}) }}

@@ -91,9 +91,9 @@ GUARDS = {
         f"{PLAN}/test_siblings.py::test_a_template_needs_a_pod_that_bears_it_out",
     ),
     "no_pod_is_spared_that_may_have_a_block": Guard(
-        "planning/checks/replaced_files.py", "has_ended(service) and service.record.began",
+        "planning/facts.py", "self.handover is Handover.FINISHED",
         f"{PLAN}/test_siblings.py::test_the_workload_is_stopped_unless_a_pod_is_known_to_serve_on_timelock",
-        "service.record.began",
+        "self.invalidated",
     ),
     "a_paused_deployment_has_a_gated_replica_set": Guard(
         "kubernetes/revisions.py", "workload.is_paused and replica_set is newest",
@@ -595,10 +595,10 @@ GUARDS = {
         "procedures/standing.py", ' and result.get("held")', f"{UNITS}/procedures/test_standing.py", "",
     ),
     "a_lost_node_of_a_migrated_service_was_seen_on_timelock": Guard(
-        "planning/sides.py", " and has_ended(service)", f"{PLAN}/test_sides.py", "",
+        "planning/sides.py", " and service.handover is Handover.FINISHED", f"{PLAN}/test_sides.py", "",
     ),
     "ts_speaks_only_for_the_nodes_of_its_own_migration": Guard(
-        "planning/sides.py", " and not has_ended(service)", f"{PLAN}/test_sides.py", "",
+        "planning/sides.py", " and service.handover is not Handover.FINISHED", f"{PLAN}/test_sides.py", "",
     ),
     "an_absent_node_has_no_unread_file_to_start_with": Guard(
         "planning/sides.py", "if _may_start_unseen(service, node):", f"{PLAN}/test_sides.py", "if False:",

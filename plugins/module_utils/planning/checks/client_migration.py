@@ -32,7 +32,7 @@ _BACKUP = "[BACKUP]"
 
 def suitable(service: Service, course: Course) -> list:
     """A refusal where the client is to migrate its service, and cannot."""
-    if not service.read or service.request.repair or (service.state is not None and not course.changes_store):
+    if not service.read or service.request.repair or (service.store_state is not None and not course.changes_store):
         return []
     found = unsuitable(service.request.migration, service.config)
     return [found] if found else []

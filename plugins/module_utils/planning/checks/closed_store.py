@@ -12,12 +12,12 @@ from __future__ import annotations
 from ...findings import CLOSED_STORE, note
 from ...node.files.switching import SWITCHED
 from ...refusal import Refusal
-from ..course import MIGRATE, MIGRATED, RENAMED, REVERSE, REVERSED, Course
+from ..course import MIGRATED, RENAMED, REVERSED, Course
 from ..facts import Findings, Service
 from ..nodes import HELD
+from ..service_state import ServiceState
 from ..starts import EMBEDDED
 from .client_migration import AUTOMATED, unsuitable
-from .manual_migration import needed_repair
 
 _POSTGRES_ERROR = "last_allocated column still exists"
 _CASSANDRA_ERROR = "both backup and active timestamp bounds readable"
@@ -29,7 +29,7 @@ _OPEN_IT = (
 
 def is_rolling_back(service: Service) -> bool:
     """Return whether an unfinished rollback has made the bound live, and has not opened the store."""
-    return bool(service.store.get("guarded")) and service.record.began == REVERSE
+    return bool(service.store.get("guarded")) and service.state is ServiceState.ROLLING_BACK
 
 
 def _was_rolled_back(service: Service) -> bool:
@@ -38,7 +38,7 @@ def _was_rolled_back(service: Service) -> bool:
     A rehearsal or a failed migration replaces its outcome. The timestamp of TimeLock that it has recorded stays.
     """
     record, outcome = service.record, service.record.outcome
-    is_embedded = record.left_embedded or (record.began == MIGRATE and outcome not in (MIGRATED, RENAMED))
+    is_embedded = record.left_embedded or (service.state.is_migrating and outcome not in (MIGRATED, RENAMED))
     return is_embedded and (outcome == REVERSED or "fresh" in record.numbers)
 
 
@@ -70,7 +70,7 @@ def _clients_heed_closure(service: Service) -> bool:
 
 def has_kept_nodes_off_timelock(service: Service) -> bool:
     """Return whether each start on TimeLock since the rollback has failed: no run has let a node start there."""
-    sides = service.noted_sides.get("nodes") if service.record.began == MIGRATE else None
+    sides = service.noted_sides.get("nodes") if service.state.is_migrating else None
     if not sides:
         return refuses_timelock_starts(service)
     was_switched = any(node.switched.get("how") == SWITCHED for node in service.read)
@@ -98,7 +98,7 @@ def find_unrecorded_invalidation(service: Service) -> list[Refusal]:
 
     One by hand that no client has followed to TimeLock is left to the repair.
     """
-    if not service.invalidated or service.record.unfinished or not _was_rolled_back(service) or needed_repair(service):
+    if not service.invalidated or service.record.unfinished or not _was_rolled_back(service) or service.needed_repair:
         return []
     found = (
         f"{service.name} was rolled back, and its store has been invalidated since, by no run on record. If a node has"

@@ -13,12 +13,13 @@ from ...client_config.reading import LEADER
 from ...findings import Finding, note, note_unchecked
 from ...refusal import Refusal
 from ...timelock.servers import in_common, in_order
-from ..course import MIGRATE, RENAME, REVERSE, Course
+from ..course import MIGRATE, REVERSE, Course
 from ..facts import Findings, Service
 from ..grouping import grouped
 from ..nodes import HELD, TIMELOCK, Node
 from ..on_record import OnRecord
-from .first_start import corrected_nodes, has_ended, has_served
+from ..service_state import Handover, ServiceState
+from .first_start import corrected_nodes, has_served
 
 _OF_ALL = ("namespace", "store", "kvs")
 """The keys that all nodes of a service share, even while some are on TimeLock already and others are held."""
@@ -84,7 +85,8 @@ def check_leaders_are_nodes(service: Service, course: Course) -> Findings:
 
     If the list of leaders is a placeholder, only its quorum can be compared. The operator can accept with a reason.
     """
-    if service.record.unfinished or (course.todo, service.state) not in ((MIGRATE, ACTIVE), (REVERSE, INVALIDATED)):
+    is_at_origin = (course.todo, service.store_state) in ((MIGRATE, ACTIVE), (REVERSE, INVALIDATED))
+    if service.record.unfinished or not is_at_origin:
         return []
     counts = [(_leaders(node, course), node.config["quorum"]) for node in service.read]
     named = max((count or 0 for count, _quorum in counts), default=0)
@@ -167,8 +169,9 @@ def check_namespace_on_record(service: Service, _course: Course) -> list[Refusal
     record = service.record
     # Once an unfinished migration has let nodes start, no other namespace of TimeLock tells what they were given.
     may_have_served = service.noted_sides.get("open") and service.namespace in service.timelock.namespaces
-    is_migrated = service.invalidated and (has_ended(service) or (record.began == MIGRATE and bool(may_have_served)))
-    if record.began == RENAME or (record.unfinished and not is_migrated):
+    has_let_start = service.invalidated and service.state.is_migrating and bool(may_have_served)
+    is_migrated = service.handover is Handover.FINISHED or has_let_start
+    if service.state is ServiceState.RENAMING or (record.unfinished and not is_migrated):
         return []
     return _on_left_namespace(service.read, record) + _on_other_namespace(service.read, record, is_migrated)
 

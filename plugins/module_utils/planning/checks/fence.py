@@ -18,9 +18,9 @@ from ...stores.session_names import describe_sessions
 from ..course import Course
 from ..facts import Findings, Service
 from ..nodes import TIMELOCK, Node
+from ..service_state import Handover
 from ..sides import goal_of
 from ..store_look import FenceLook, StoreLook, Stores
-from .first_start import has_ended
 
 _KNOWN = (
     "See that every node of the database cluster is up, and that the login works now, before the run disables it."
@@ -54,7 +54,7 @@ def old_login(nodes: list[Node], record: FlatRecord) -> str | None:
 def shuts_out_the_old_login(service: Service, course: Course) -> list:
     """Refusals and notes on the fence: its planned effect before a migration, or its state afterwards."""
     look, record = service.store.get("fence"), service.record
-    if service.state is None or look is None:
+    if service.store_state is None or look is None:
         return []
     if not service.whole:
         return _check_none_is_cut_off(service, look) if course.changes_store and look["new"] else []
@@ -92,7 +92,7 @@ def against_shutting_out(service: Service, look: FenceLook) -> list:
 def lets_the_old_login_in(service: Service, course: Course) -> list:
     """Refusals to let the old login in again, for a service that is to go back."""
     look, fence = service.store.get("fence"), service.record.document.get("fence")
-    if service.state is None or not service.whole or look is None or not fence or not course.changes_store:
+    if service.store_state is None or not service.whole or look is None or not fence or not course.changes_store:
         return []
     return _against_letting_in(service, look, fence) + _check_fenced_service_ended(service, fence)
 
@@ -128,7 +128,7 @@ def _changed(service: Service, look: FenceLook, before: Fence | None) -> Refusal
 def _check_none_is_cut_off(service: Service, look: FenceLook) -> list[Refusal]:
     """Refuse a fence that would shut out nodes on TimeLock, which the run does not give the new login."""
     left = [node.name for node in service.nodes if node.mode == TIMELOCK and node.config.get("login") == look["old"]]
-    if service.invalidated and has_ended(service) and not service.record.document.get("fence"):
+    if service.handover is Handover.FINISHED and not service.record.document.get("fence"):
         left += [name for name in service.absent if service.sides_on_record.get(name) == goal_of(service)]
     found = f"{', '.join(left)} is on TimeLock already, with the login {look['old']} that would be shut out."
     return [Refusal("fence-changed", found, f"For this service, {_NO_FENCE}.")] if left else []

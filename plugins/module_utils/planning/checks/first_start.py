@@ -9,9 +9,10 @@ from __future__ import annotations
 from ...addresses import split
 from ...findings import Finding, note
 from ...timelock.servers import places
-from ..course import MIGRATE, Course
+from ..course import Course
 from ..facts import Findings, Service
 from ..nodes import HELD, TIMELOCK, Node
+from ..service_state import is_above_bound
 
 
 def has_served(service: Service) -> bool:
@@ -34,13 +35,12 @@ def has_ended(service: Service) -> bool:
 
 
 def _is_above_bound(service: Service, number: int | str) -> bool:
-    bound = service.store.get("backup") or service.store.get("bound")
-    return bound is not None and int(number) > bound
+    return is_above_bound(number, service.store.get("backup"), service.store.get("bound"))
 
 
 def stranded_nodes(service: Service) -> list[Node]:
     """The nodes that still have the file which the unfinished migration gave them, and do not serve with it."""
-    unfinished = service.request.direction == MIGRATE and service.record.began == MIGRATE
+    unfinished = service.request.procedure.starts_embedded and service.state.is_migrating
     if not unfinished or has_ended(service) or not (service.invalidated or service.record.client_may_migrate):
         return []
     served = has_served(service)

@@ -18,9 +18,9 @@ from ...printable import limit_to
 from ...proofs import REASONS, require_reason
 from ...refusal import Refusal
 from ...timelock.servers import in_order
-from ..course import RENAME, REVERSE
 from ..grouping import grouped
 from ..nodes import TIMELOCK, FleetNode, Node, config_of
+from ..procedure import Procedure
 from ..store_look import Stores
 from .version_checks import check_server_is_safe
 
@@ -72,7 +72,7 @@ def _unusable_names(nodes: list[FleetNode]) -> list:
     ]
 
 
-def disputed_nodes(nodes: list[FleetNode], stores: Stores, direction: str) -> dict:
+def disputed_nodes(nodes: list[FleetNode], stores: Stores, procedure: Procedure) -> dict:
     """A refusal or a note for each service with a node that the inventory also assigns to another service.
 
     A node's ``named`` maps each service that it is assigned to, to the place of that assignment. Only a service that
@@ -90,7 +90,7 @@ def disputed_nodes(nodes: list[FleetNode], stores: Stores, direction: str) -> di
         losers = [
             service
             for service, _place in named
-            if service != winner and _may_lack(service, hosts, services, _on_record(stores, service), direction)
+            if service != winner and _may_lack(service, hosts, services, _on_record(stores, service), procedure)
         ]
         if losers and not _on_record(stores, winner):
             losers.append(winner)
@@ -105,7 +105,7 @@ def _on_record(stores: Stores, service: str) -> list:
     return ((stores.get(service) or {}).get("record") or {}).get("nodes") or []
 
 
-def _may_lack(service: str, hosts: list[FleetNode], services: Members, on_record: list, direction: str) -> bool:
+def _may_lack(service: str, hosts: list[FleetNode], services: Members, on_record: list, procedure: Procedure) -> bool:
     """Whether ``service`` may have nodes among ``hosts``, which Ansible gives to another service.
 
     Several nodes with embedded timestamps have a leader block, which tells how many they are.
@@ -116,7 +116,7 @@ def _may_lack(service: str, hosts: list[FleetNode], services: Members, on_record
         return any(node["name"] in on_record for node in hosts)
     configs = [config["shared"] for config in map(config_of, services[service]) if config]
     counts = [config["leader_count"] for config in configs if config["mode"] == LEADER]
-    leaves_timelock = direction in (REVERSE, RENAME) and any(config["mode"] == TIMELOCK for config in configs)
+    leaves_timelock = procedure.leaves_namespace and any(config["mode"] == TIMELOCK for config in configs)
     return leaves_timelock or not all(0 < count <= len(services[service]) for count in counts)
 
 

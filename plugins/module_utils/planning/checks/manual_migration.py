@@ -15,17 +15,9 @@ from ...bound import ACTIVE
 from ...findings import note
 from ...refusal import Refusal
 from ...stores.interface import MANUAL_BACKUP
-from ..course import RENAME, REVERSE, Course
+from ..course import Course
 from ..facts import Findings, Service
-from ..nodes import TIMELOCK
-
-BACKUP = "backup"
-"""The backup is to be brought to where AtlasDB looks for it, and the rest of the handover done."""
-
-REST = "rest"
-"""The store was invalidated and no client brought to TimeLock: the rest of the handover is to be done."""
-
-MISPLACED = "bound-manual-backup"
+from ..service_state import BACKUP, MISPLACED, REST
 
 DO = (
     "Start nothing. If no client ever ran on TimeLock, a repair does the rest: see 'A service was migrated by hand' in"
@@ -33,30 +25,9 @@ DO = (
 )
 
 
-def needed_repair(service: Service) -> str | None:
-    """The repair needed: BACKUP, REST or None. An unfinished repair keeps its recorded kind.
-
-    A service does not count as half migrated if a run has brought it to TimeLock and no later run took it back. Nor
-    does it if its clients recorded timestamps above the backup, since those came from TimeLock.
-    """
-    store, record = service.store, service.record
-    if service.state is None or not (service.whole or service.request.repair):
-        return None
-    if record.unfinished and record.document.get("repair"):
-        return record.document.get("repair")
-    if store["code"] == MISPLACED:
-        return BACKUP
-    if not service.invalidated or store["code"]:
-        return None
-    if any(int(one["number"]) > (store["backup"] or 0) for one in store["corroboration"]):
-        return None
-    switched = any(node.mode == TIMELOCK for node in service.read)
-    return REST if not switched and service.no_run_switched else None
-
-
 def requested_repair(service: Service) -> str | None:
     """The repair needed, if the operator asked for a repair."""
-    return needed_repair(service) if service.request.repair else None
+    return service.needed_repair if service.request.repair else None
 
 
 def check_manual_migration(service: Service, _course: Course) -> Findings:
@@ -64,12 +35,12 @@ def check_manual_migration(service: Service, _course: Course) -> Findings:
 
     Only a probe that has seen a node can prove it gone, and no probe sees a node that cannot start.
     """
-    if service.state is None or not service.whole:
+    if service.store_state is None or not service.whole:
         return []
-    repair = needed_repair(service)
+    repair = service.needed_repair
     explained = _explained(service, repair)
     # During a rollback or a rename, repair.yml repairs nothing, and the refusal says what to do instead.
-    found: Findings = [note(explained)] if explained and service.record.began not in (REVERSE, RENAME) else []
+    found: Findings = [note(explained)] if explained and not service.state.is_leaving_namespace else []
     anew = repair == REST and not service.record.unfinished
     if anew or (requested_repair(service) == BACKUP and service.store["code"] == MISPLACED):
         found += refuse_unseen_nodes(service, [node.name for node in service.nodes if not node.running])

@@ -16,7 +16,7 @@ from ...node.failed_start.kinds import ADVICE, HEALTH_TIMEOUT
 from ...node.files.hold import GIVE_BACK
 from ...refusal import Refusal
 from ..ansible_errors import unread_host
-from ..course import MIGRATE, RENAME, REVERSE, Course
+from ..course import RENAME, REVERSE, Course
 from ..facts import Findings, Service
 from ..grouping import grouped
 from ..nodes import EMBEDDED_MODES, HELD, TIMELOCK, Node
@@ -99,7 +99,7 @@ def _unseen(service: Service, node: Node, course: Course, sound: bool) -> list[R
         rewritten = course.held and not node.probe["hold_intact"] and not node.probe["hold_undone"]
         found = f"{node.name} is held, and somebody has rewritten its configuration file."
         return [Refusal("hold-impossible", found, GIVE_BACK)] if rewritten else []
-    stays = node.mode == TIMELOCK and service.request.direction not in (REVERSE, RENAME)
+    stays = node.mode == TIMELOCK and not service.request.procedure.leaves_namespace
     if stays or (course.down and not node.running):
         return []
     if node.is_down and not service.must_be_healthy:
@@ -132,7 +132,7 @@ def check_down_nodes_were_seen(service: Service, course: Course) -> Findings:
     if check_no_other_procedure(service):
         return []
     # Only the effect on the bound asks for these proofs.
-    if not (service.state == ACTIVE if service.request.direction == MIGRATE else service.invalidated):
+    if not (service.store_state == ACTIVE if service.request.procedure.starts_embedded else service.invalidated):
         return []
     # A client's own migration has a stricter check of the nodes that are not held.
     stopped = () if service.record.client_may_migrate and service.live else course.stop

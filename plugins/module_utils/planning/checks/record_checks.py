@@ -14,6 +14,8 @@ from ...stores.record import Holder
 from ..course import MIGRATE, RENAME, REVERSE, Course
 from ..facts import Findings, Service
 from ..nodes import HELD
+from ..procedure import get_procedure
+from ..service_state import ServiceState
 from .configuration_checks import GIVE_IT_THEIRS
 
 _UNFINISHED = {
@@ -28,7 +30,8 @@ def refuse_other_procedure(began: str | None, direction: str, name: str) -> Refu
 
     An unfinished migration may be reversed.
     """
-    if began in (None, direction) or (began, direction) == (MIGRATE, REVERSE):
+    undoing = get_procedure(began).undone_by
+    if began in (None, direction) or (undoing and undoing.direction == direction):
         return None
     code, found, do = _UNFINISHED[began]
     return Refusal(code, f"{found.format(name)}, and did not end.", do)
@@ -39,7 +42,7 @@ def check_no_other_procedure(service: Service) -> Refusal | None:
     record, request = service.record, service.request
     if service.turns_around:
         return None
-    if request.direction == RENAME and record.began == RENAME:
+    if request.procedure.enters_new_namespace and service.state is ServiceState.RENAMING:
         if service.renaming_to == request.rename_to or service.is_to_be_renamed_back:
             return None
         found = f"A rename of {service.name} to {service.renaming_to} began, and did not end: end that first."
@@ -52,7 +55,7 @@ def check_no_other_procedure(service: Service) -> Refusal | None:
 
 def advice_after_lost_rename(service: Service) -> str | None:
     """The advice if TimeLock was lost during a rename."""
-    if service.record.began != RENAME:
+    if service.state is not ServiceState.RENAMING:
         return None
     left = service.record.document.get("renamed_from")
     return (
@@ -82,14 +85,14 @@ def check_same_store(service: Service, course: Course) -> Findings:
 
     The operator can accept the store by declaring that it has lost nothing.
     """
-    if service.state is None:
+    if service.store_state is None:
         return []
     found = [] if course.held else check_holds_have_a_run(service)
     refusal = _other_store(service) or check_record_knows_runs(service)
     reason = service.request.accept_identity
     if refusal and reason:
         return [*found, note_accepted(reason, refusal.found)]
-    if refusal and service.done:
+    if refusal and service.has_arrived:
         return [*found, note(refusal.found)]
     said = refusal and refusal.code in [one.code for one in found]
     return [*found, refusal] if refusal and not said else [*found]

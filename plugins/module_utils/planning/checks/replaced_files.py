@@ -9,29 +9,20 @@ from __future__ import annotations
 from ...findings import Finding, note
 from ...node.files.switching import SWITCHED
 from ...refusal import Refusal
-from ..course import MIGRATE, Course
+from ..course import Course
 from ..facts import Service
 from ..nodes import TIMELOCK, Node
+from ..service_state import Handover
 from .closed_store import refuses_timelock_starts
-from .first_start import has_ended
 
 _OF_A_FILE = ("config-mixed-active", "config-drifted", "config-other-timelock")
 _PATCH_THE_CHART = "Give its chart the patch that the run has left, or the next deployment brings that file again."
 
 
-def has_old_file_back(service: Service, node: Node) -> bool:
-    """Return whether ``node`` has an embedded file again, with which no pod can have issued a timestamp.
-
-    A run has seen the end of every pod from before the invalidation, and the store has given no block since.
-    """
-    is_migrated = service.invalidated and has_ended(service) and service.record.began in (None, MIGRATE)
-    return is_migrated and node.was_switched_back and bool(node.workload.get("replaced"))
-
-
 def find_old_files(service: Service) -> list[Refusal]:
     """Return an alarm for each workload of a migrated service that has its embedded file again."""
     sides = "On TimeLock", "With the old file, and no timestamps"
-    nodes = [node for node in service.read if has_old_file_back(service, node) and not service.run_is_at_it]
+    nodes = [node for node in service.read if node.name in service.nodes_with_old_file and not service.run_is_at_it]
     found = (f"{node.name}: the old file is back. {_describe_pods(node, *sides)}" for node in nodes)
     return [Refusal("config-drifted", sentences, _PATCH_THE_CHART) for sentences in found]
 
@@ -52,7 +43,7 @@ def advise_by_pods(service: Service, refusals: list[Refusal]) -> list[Refusal]:
     has_missed_it = any(node.switched.get("how") == SWITCHED for node in wrong)
     if service.live and refuses_timelock_starts(service) and not has_missed_it:
         sides = "Embedded", "With the file for TimeLock, and no timestamps"
-    elif service.invalidated and has_ended(service):
+    elif service.handover is Handover.FINISHED:
         wrong = [node for node in wrong if node.namespace != namespace]
         sides = f"On the namespace {namespace}", "On the wrong namespace, whose timestamps are old ones"
     else:

@@ -69,5 +69,5 @@ def find_second_service(service: Service) -> list[Refusal]:
 def check_no_second_service(service: Service, _course: Course) -> list[Refusal]:
     """Refuse to start nodes beside a second timestamp service, unless a fence shuts it out. The record notes that."""
     request = service.request
-    is_shut_out = will_be_fenced(service.store, request.direction) and not (request.puts_back or request.rehearsal)
+    is_shut_out = will_be_fenced(service.store, request.procedure) and not (request.puts_back or request.rehearsal)
     return [] if is_shut_out else find_second_service(service)

@@ -11,11 +11,12 @@ from ...findings import NOTE, Finding, note
 from ...printable import printable
 from ...refusal import Refusal
 from ...stores.interface import BOUND_CHANGE, THE_STORE, WAY_BACK
-from ..course import MIGRATE, RENAME, REVERSE, Course
+from ..course import Course
 from ..facts import Findings, Service
+from ..service_state import MISPLACED, ServiceState
 from ..store_look import replication_of
 from .closed_store import check_closed_by_rollback, is_rolling_back, note_closed
-from .manual_migration import MISPLACED, requested_repair
+from .manual_migration import requested_repair
 from .numbers import contradiction
 from .record_checks import check_no_other_procedure
 
@@ -27,7 +28,7 @@ def check_store_was_read(service: Service, _course: Course) -> Findings:
 
 def check_store_usable(service: Service, _course: Course) -> Findings:
     """A refusal for a state of the store that no run can begin with, or that another playbook has left."""
-    if service.state is None:
+    if service.store_state is None:
         return []
     found = check_no_other_procedure(service) or check_store_state(service)
     return [found] if found else []
@@ -40,8 +41,8 @@ def check_store_state(service: Service) -> Refusal | None:
         return check_closed_by_rollback(service)
     if (requested_repair(service) and code == MISPLACED) or service.began_on_timelock:
         return None
-    reason, began = service.store["reason"], service.record.began
-    if code == MISPLACED and began in (REVERSE, RENAME):
+    reason = service.store["reason"]
+    if code == MISPLACED and service.state.is_leaving_namespace:
         return Refusal(code, reason, _BRING_IT_BACK)
     return Refusal(code, reason)
 
@@ -63,7 +64,7 @@ def check_not_rolled_back_by_hand(service: Service, _course: Course) -> Findings
     A bound made live by hand must be above all timestamps that TimeLock issued, and only TimeLock knows those.
     """
     on_record = service.record.outcome and not service.record.left_embedded
-    if service.state != ACTIVE or not on_record or service.record.unfinished or service.on_timelock:
+    if service.store_state != ACTIVE or not on_record or service.record.unfinished or service.on_timelock:
         return []
     bound, fresh = service.store["bound"] or 0, service.fresh_timestamp
     if fresh is None or fresh <= bound:
@@ -103,7 +104,7 @@ def check_record_is_safe(service: Service, course: Course) -> Findings:
     risk = service.store.get("record_at_risk")
     if not risk or not course.changes_store:
         return []
-    is_urgent = service.record.unfinished or service.request.direction == REVERSE
+    is_urgent = service.record.unfinished or service.request.procedure.reactivates_bound
     refusal = Refusal.of({**risk, "code": "kvs-record-at-risk"})
     return [note(f"{refusal.found} {refusal.do}") if is_urgent else refusal]
 
@@ -115,15 +116,15 @@ def check_replication(service: Service, course: Course) -> Findings:
     run too: its nodes may be down, and a subscriber goes on whenever it gets what it lacks.
     """
     said: Findings = []
-    direction, takes_lock = service.request.direction, course.changes_store or bool(course.turns)
+    procedure, takes_lock = service.request.procedure, course.changes_store or bool(course.turns)
     for finding in replication_of(service.store):
         of_way_back = finding.concerns == WAY_BACK
-        concerned = takes_lock and (finding.concerns not in (WAY_BACK, BOUND_CHANGE) or direction in (MIGRATE, REVERSE))
-        deferred = of_way_back and (direction == MIGRATE or service.record.unfinished)
+        concerned = takes_lock and (finding.concerns not in (WAY_BACK, BOUND_CHANGE) or procedure.changes_bound)
+        deferred = of_way_back and (procedure.starts_embedded or service.record.unfinished)
         if concerned and finding.refuses and not deferred:
             said.append(Refusal(finding.code, finding.found, finding.do))
         elif concerned or finding.concerns == THE_STORE:
-            before = "a failed start rolls back by itself, so see to this first. " if direction == MIGRATE else ""
+            before = "a failed start rolls back by itself, so see to this first. " if procedure.starts_embedded else ""
             text = printable(f"{before if of_way_back else ''}{finding.found} {finding.do}")
             said.append(Finding("", text, kind=NOTE if finding.refuses else finding.kind))
     return said
@@ -139,13 +140,13 @@ def check_bound_is_highest(service: Service, _course: Course) -> Findings:
 
     A store restored to an older state is allowed if the nodes are on TimeLock, since it does not affect them.
     """
-    if service.state is None or is_rolling_back(service):
+    if service.store_state is None or is_rolling_back(service):
         return []
     store = service.store
     wrong = contradiction(store, service.record.document, service.fresh_timestamp, service.lost_its_invalidation)
     if wrong is None:
         return []
-    if wrong.code == "bound-below-record" and (service.done or service.record.began == RENAME):
+    if wrong.code == "bound-below-record" and (service.has_arrived or service.state is ServiceState.RENAMING):
         return [note(f"{wrong.found} The store was put back to an older state; its nodes are on TimeLock.")]
     return [wrong]
 

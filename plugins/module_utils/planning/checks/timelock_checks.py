@@ -24,7 +24,7 @@ from ..on_record import OnRecord
 from ..store_look import StoreLook, Stores
 from .configuration_checks import is_of_later_run
 from .inventory import services_of
-from .manual_migration import DO, needed_repair, requested_repair
+from .manual_migration import DO, requested_repair
 from .numbers import behind, highest_of_rename, of_left_namespace
 from .record_checks import advice_after_lost_rename
 
@@ -132,7 +132,7 @@ def note_short_list(service: Service) -> list[Finding]:
 
 def check_timelock_ready(service: Service, _course: Course) -> list[Refusal]:
     """A refusal where TimeLock is behind the store, or has the namespace for somebody else."""
-    if service.state is None or service.timelock.refusals:
+    if service.store_state is None or service.timelock.refusals:
         return []
     name, namespace = service.name, service.namespace
     listed = namespace in service.timelock.namespaces
@@ -141,7 +141,7 @@ def check_timelock_ready(service: Service, _course: Course) -> list[Refusal]:
             f"The store of {name} was invalidated at the bound {service.store['backup']}, but TimeLock has no"
             f" namespace {namespace}."
         )
-        do = DO if needed_repair(service) else advice_after_lost_rename(service)
+        do = DO if service.needed_repair else advice_after_lost_rename(service)
         return [Refusal("timelock-behind-backup", found, do)]
     wrong = check_timelock_above_store(service)
     if wrong:
@@ -170,7 +170,7 @@ def check_timelock_above_store(service: Service) -> Refusal | None:
     if service.may_be_renamed:
         other = max(service.timelock.fresh_timestamp(name) or 0 for name in service.record.namespaces)
         fresh = highest_of_rename(fresh, other, service.store["backup"])
-    unused = bool(needed_repair(service)) and not any(node.runs_on_timelock for node in service.nodes)
+    unused = bool(service.needed_repair) and not any(node.runs_on_timelock for node in service.nodes)
     store, record = service.store.copy(), service.record.document
     if service.renaming_to is not None and service.namespace == service.renaming_to:
         # The recorded numbers belong to the old namespace.

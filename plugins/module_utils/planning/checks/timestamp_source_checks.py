@@ -15,14 +15,14 @@ from ...node.files.rewriting import SETTINGS, UNDONE
 from ...refusal import Refusal
 from ...route import current_route
 from ...timelock.servers import parse_server
-from ..course import MIGRATE, RENAME, REVERSE, Course
+from ..course import Course
 from ..facts import Findings, Service
 from ..nodes import EMBEDDED_MODES, TIMELOCK, Node
+from ..service_state import ServiceState
 from .closed_store import find_unrecorded_invalidation, has_kept_nodes_off_timelock, is_rolling_back
 from .configuration_checks import is_on_another_timelock
 from .manual_migration import refuse_unseen_nodes
 from .record_checks import check_record_knows_runs
-from .replaced_files import has_old_file_back
 
 
 def check_nodes_restarted(service: Service, _course: Course) -> list[Refusal]:
@@ -37,7 +37,7 @@ def check_nodes_restarted(service: Service, _course: Course) -> list[Refusal]:
     found = []
     for node in _older_than_file(service):
         connected = _is_connected(service, node)
-        if not connected or not (service.done or node.probe.get("as_switched")):
+        if not connected or not (service.has_arrived or node.probe.get("as_switched")):
             why = "was last changed" if connected else "was written, and has no connection to TimeLock"
             message = f"{node.name} started before its file for TimeLock {why}."
             found.append(Refusal("node-on-old-service", message, RESTART))
@@ -71,7 +71,7 @@ def check_own_migration(service: Service, _course: Course) -> Findings:
 
     No node may run with its old configuration meanwhile.
     """
-    if service.state != ACTIVE or not service.record.client_may_migrate:
+    if service.store_state != ACTIVE or not service.record.client_may_migrate:
         return []
     found: Findings = [note(_MAY_MIGRATE)]
     running = [node.name for node in service.nodes if node.runs_old]
@@ -128,7 +128,7 @@ def check_not_active_under_timelock(service: Service, _course: Course) -> Findin
 
 def accepted_as_active(service: Service) -> list[Refusal]:
     """The refusal that the operator has accepted for a store that lost its invalidation. The state is still wrong."""
-    forward = service.request.direction == MIGRATE
+    forward = service.request.procedure.starts_embedded
     if not forward or not _is_active_under_timelock(service) or not service.lost_its_invalidation:
         return []
     refusal = _active(service)
@@ -137,7 +137,7 @@ def accepted_as_active(service: Service) -> list[Refusal]:
 
 def _is_active_under_timelock(service: Service) -> bool:
     has_own_check = service.record.client_may_migrate or is_rolling_back(service)
-    return service.state == ACTIVE and bool(service.on_timelock) and not has_own_check
+    return service.store_state == ACTIVE and bool(service.on_timelock) and not has_own_check
 
 
 def _unaware(service: Service) -> list[str]:
@@ -170,7 +170,7 @@ def _active(service: Service) -> Refusal | None:
     runs and no run has switched them, nothing shows that the store was reactivated.
     """
     idle, unaware = _is_idle(service), _unaware(service)
-    renamed = service.record.began == RENAME and not service.embedded
+    renamed = service.state is ServiceState.RENAMING and not service.embedded
     everywhere = len(service.on_timelock) == len(service.nodes) or renamed
     do = _WITHOUT_PROOF if service.lost_its_invalidation else None
     if not everywhere or (unaware and service.no_run_switched and not idle):
@@ -278,12 +278,12 @@ def _rewritten(service: Service) -> list[tuple[str, bool]]:
 def _drifted(service: Service) -> list[Refusal]:
     if service.live:
         return accepted_as_active(service) + _on_a_copy_of_before(service)
-    if not service.invalidated or service.record.began == REVERSE:
+    if not service.invalidated or service.state is ServiceState.ROLLING_BACK:
         return [] if service.run_is_at_it else _on_both_sides(service)
     found = [] if service.run_is_at_it else _old_running(service) + _on_two_namespaces(service)
     if not service.whole or service.record.unfinished:
         return found
-    return found + _switched_back(node for node in service.nodes if not has_old_file_back(service, node))
+    return found + _switched_back(node for node in service.nodes if node.name not in service.nodes_with_old_file)
 
 
 def _switched_back(nodes: Iterable[Node], do: str | None = None) -> list[Refusal]:
@@ -326,7 +326,7 @@ def _old_running(service: Service) -> list[Refusal]:
             f"{node.name} runs with its old configuration ({node.mode}), and the store is invalidated.",
         )
         for node in service.nodes
-        if node.runs_old and not has_old_file_back(service, node)
+        if node.runs_old and node.name not in service.nodes_with_old_file
     ]
 
 

@@ -16,7 +16,7 @@ from ..starts import EMBEDDED, UNKNOWN
 def check_unlisted_nodes(service: Service, course: Course) -> Findings:
     """Refuse to start nodes while one that has left the inventory may take timestamps from another source."""
     unlisted = [name for name in service.sides_on_record if name not in (*service.names, *service.absent)]
-    if service.state is None or not unlisted:
+    if service.store_state is None or not unlisted:
         return []
     elsewhere = _sides_in_the_way(service, course) if course.todo in MOVES else {}
     if elsewhere:

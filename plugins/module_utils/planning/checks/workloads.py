@@ -11,12 +11,11 @@ from collections.abc import Iterator
 
 from ...findings import Finding, note
 from ...refusal import Refusal
-from ..course import MIGRATE, MOVES, NEW_LIST, REVERSE, ROLLING, Course
+from ..course import MOVES, NEW_LIST, ROLLING, Course
 from ..facts import Findings, Service
 from ..nodes import Node
 from ..store_look import asks_for_fence, will_be_fenced
 from .client_migration import AUTOMATED
-from .replaced_files import has_old_file_back
 
 _UNSUPPORTED = "workload-unsupported"
 _LOOPBACK = re.compile(r"localhost|::1|127(\.[0-9]+){3}")
@@ -52,7 +51,7 @@ def _is_left_by_a_run(service: Service) -> bool:
     """A run that brings a new list is on record by that list alone, and one that only starts nodes by its lock."""
     request, record = service.request, service.record
     is_begun = record.document.get("new_list") or (request.starts_only and record.document.get("holder"))
-    return record.unfinished or bool(request.direction == NEW_LIST and is_begun)
+    return record.unfinished or bool(request.procedure.keeps_namespace and is_begun)
 
 
 def _procedure(service: Service, node: Node) -> Iterator[Refusal]:
@@ -60,7 +59,7 @@ def _procedure(service: Service, node: Node) -> Iterator[Refusal]:
     missing = (
         (request.rehearsal == ROLLING, "A rolling rehearsal", "Rehearse it without timelock_rehearse_rolling."),
         (
-            request.direction == MIGRATE and request.migration == AUTOMATED and not request.puts_back,
+            request.procedure.starts_embedded and request.migration == AUTOMATED and not request.puts_back,
             "The client's own migration",
             "Set timelock_migration to manual.",
         ),
@@ -81,14 +80,14 @@ def _proxy(service: Service, node: Node) -> Iterator[Refusal]:
     """A proxy in each pod need not keep a session for a client that the run has missed."""
     local = [f"a proxy at {host}" for host, _port in node.store_servers if host and _LOOPBACK.fullmatch(host)]
     has_fence = asks_for_fence(service.store)
-    if (proxies := [*node.workload["proxies"], *local]) and service.state is not None and not has_fence:
+    if (proxies := [*node.workload["proxies"], *local]) and service.store_state is not None and not has_fence:
         found = f"{node.name}: its pods reach the store through {proxies[0]}. A service mesh needs a fence."
         yield Refusal(_UNSUPPORTED, found, f"{_FENCE}.")
 
 
 def _lost_pods(service: Service, node: Node) -> Iterator[Finding]:
     """Pods whose end no stop can be sure to see. A rollback lets the old login in again, so no fence helps there."""
-    if will_be_fenced(service.store, service.request.direction) and not service.request.puts_back:
+    if will_be_fenced(service.store, service.request.procedure) and not service.request.puts_back:
         return
     if node.workload["ending"] and not _is_left_by_a_run(service):
         found = f"{node.name}: the deletion of {', '.join(node.workload['ending'])} has not ended."
@@ -96,7 +95,7 @@ def _lost_pods(service: Service, node: Node) -> Iterator[Finding]:
     if node.workload["lost"]:
         found = f"{node.name}: the API has lost {', '.join(node.workload['lost'])}, and no run has seen the end."
         vouch = "see that its processes are gone, and say so in timelock_accept_unproven."
-        do = f"{_FENCE}. Or {vouch}" if service.request.direction == MIGRATE else f"On its machine, {vouch}"
+        do = f"{_FENCE}. Or {vouch}" if service.request.procedure.may_fence else f"On its machine, {vouch}"
         yield service.request.unless_accepted(Refusal("proof-missing", found, do))
 
 
@@ -106,7 +105,7 @@ def _leader_block(service: Service, node: Node) -> Iterator[Refusal]:
         found = f"{node.name} has {node.replicas} replicas, and no leader block: each issues timestamps of its own."
         yield Refusal(_UNSUPPORTED, found, _SCALE_IT)
         return
-    goes_back = service.request.direction == REVERSE or service.request.puts_back
+    goes_back = service.request.procedure.reactivates_bound or service.request.puts_back
     if goes_back and node.replicas > 1 and _may_start_leaderless(service, node):
         found = f"{node.name} has {node.replicas} replicas, and its embedded configuration has no leader block."
         yield Refusal("reverse-multi-node", found, _GO_ON if node.hold else _SCALE_IT)
@@ -115,7 +114,7 @@ def _leader_block(service: Service, node: Node) -> Iterator[Refusal]:
 def _may_start_leaderless(service: Service, node: Node) -> bool:
     """Return whether the run may start the workload with an embedded file that has no leader block."""
     is_embedded = node.own_mode == "embedded"
-    if service.request.direction != REVERSE:
+    if not service.request.procedure.reactivates_bound:
         return is_embedded and not service.invalidated
     # The status weighs a rollback without the file that it would bring, so the kept one has to tell.
     config = node.config
@@ -154,7 +153,7 @@ def find_leaderless_pods(service: Service) -> list[Refusal]:
 
 def _surge(service: Service, node: Node) -> Iterator[Finding]:
     """With several replicas there is a leader block, under which one more pod does no harm."""
-    may_be_embedded = service.request.direction in (MIGRATE, REVERSE) and not has_old_file_back(service, node)
+    may_be_embedded = service.request.procedure.changes_bound and node.name not in service.nodes_with_old_file
     if node.workload.get("can_surge") and may_be_embedded:
         yield note(
             f"{node.name}: a rollout of {node.workload['name']} starts a second pod beside its only one, and with"

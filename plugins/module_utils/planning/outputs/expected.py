@@ -16,14 +16,15 @@ from typing import Any, NamedTuple
 
 from ...look import WorkloadInfo
 from ...run import journal
-from ..course import MIGRATE, MIGRATED, RENAME, RENAMED, REVERSE, REVERSED
+from ..course import MIGRATE, MIGRATED
 from ..grouping import grouped
+from ..procedure import PROCEDURES
 from ..service_plan import Expected, PlanResult, ServicePlan, service_plans
 from ..waves import Waves, processors
 from .document import JsonDocument
 from .downtime import format_duration
 
-_ENDS = {MIGRATE: MIGRATED, REVERSE: REVERSED, RENAME: RENAMED}
+_TIMED_OUTCOMES = {procedure.outcome for procedure in PROCEDURES if procedure.changes_source}
 
 
 class _Times(NamedTuple):
@@ -96,7 +97,7 @@ def expected_times(
     at a time with which it was measured to the number of this run. ``together`` are the services whose nodes all start
     at once. ``workloads`` has the pods of the services on Kubernetes.
     """
-    moving = {name: plan for name, plan in service_plans(services).items() if plan.todo in _ENDS}
+    moving = {name: plan for name, plan in service_plans(services).items() if plan.procedure.changes_source}
     side_by_side = batches["at_once"] > 1
     is_apart = side_by_side or len(batches["sizes"]) == len(moving)
     pods = workloads or {}
@@ -119,7 +120,7 @@ def _estimates(
     together: Collection[str], workloads: Mapping[str, Pods],
 ) -> tuple[dict[str, _Times], list[str]]:  # fmt: skip
     """The times of each service of which something is known, as if alone; and what is assumed of workloads."""
-    kinds = {name: _Kind.of(plan, _ENDS[plan.todo]) for name, plan in plans.items()}
+    kinds = {name: _Kind.of(plan, plan.procedure.outcome) for name, plan in plans.items()}
     measured = _by_rehearsal(plans, together)
     for name, plan in plans.items():
         if (last := earlier.get((name, kinds[name]))) and last.nodes == len(plan.up):
@@ -196,7 +197,7 @@ def _earlier(reports: Iterable[JsonDocument]) -> dict[tuple[str, _Kind], _Run]:
         for name, service in report["services"].items():
             plan, end = ServicePlan.of(service), service["end"]
             # The outage of a resumed run includes the time for which nobody ran it.
-            if plan.resuming or end["outcome"] not in _ENDS.values() or end["outage_seconds"] is None:
+            if plan.resuming or end["outcome"] not in _TIMED_OUTCOMES or end["outage_seconds"] is None:
                 continue
             if not any(one["came"] in (journal.REFUSED, journal.UNKNOWN) for one in end.get("effects", ())):
                 measured = _Times(round(end["outage_seconds"], 1), seconds_of(end["steps"]))

@@ -8,18 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ...bound import INVALIDATED
-from ..course import MIGRATE, RENAME, REVERSE, START
 from ..grouping import abbreviate_names
 from ..node_state import SERVING, states_of
 from ..service_plan import ServicePlan
-
-_STORE_IS = {
-    MIGRATE: "Its store is migrated",
-    START: "Its store is migrated",
-    REVERSE: "Its store is rolled back",
-    RENAME: "Its namespace is renamed",
-}
+from ..service_state import Handover
 
 
 def missing_nodes(now: ServicePlan, reasons: Mapping[str, str]) -> dict[str, str]:
@@ -33,22 +25,23 @@ def missing_nodes(now: ServicePlan, reasons: Mapping[str, str]) -> dict[str, str
 
 def arrived_in_part(planned: ServicePlan, now: ServicePlan) -> str | None:
     """A sentence, if some nodes serve where the run was to take the service, and the others do not serve."""
-    states = states_of(now)
+    states, achieved = states_of(now), planned.procedure.partial_result
     serving = [node for node, one in states.items() if one.serves]
     missing = {node: one for node, one in states.items() if one.state != SERVING}
-    if not serving or not missing or not all(_has_arrived(planned, now, node) for node in serving):
+    if not (achieved and serving and missing) or not all(_serves_at_goal(planned, now, node) for node in serving):
         return None
     count = sum(one.pods[1] - one.pods[0] if one.pods else 1 for one in missing.values())
     noun = "pod" if all(one.pods for one in missing.values()) else "node"
     names = f": {abbreviate_names(list(missing))}" if noun == "node" else ""
-    return f"{_STORE_IS[planned.todo]}, and {f'one {noun} is' if count == 1 else f'{count} {noun}s are'} missing{names}"
+    return f"{achieved}, and {f'one {noun} is' if count == 1 else f'{count} {noun}s are'} missing{names}"
 
 
-def _has_arrived(planned: ServicePlan, now: ServicePlan, node: str) -> bool:
+def _serves_at_goal(planned: ServicePlan, now: ServicePlan, node: str) -> bool:
+    """Return whether the serving ``node`` has the timestamp source on which the ``planned`` procedure ends."""
     on_timelock = states_of(now)[node].on_timelock
-    if planned.todo == REVERSE:
+    if planned.procedure.ends_embedded:
         return now.live and not on_timelock
-    if planned.todo == RENAME:
+    if planned.procedure.enters_new_namespace:
         is_renamed = node in now.renamed if now.resuming else now.namespace == planned.namespace
         return on_timelock and is_renamed
-    return planned.todo in (MIGRATE, START) and now.store == INVALIDATED and on_timelock
+    return on_timelock and now.handover is not Handover.NONE

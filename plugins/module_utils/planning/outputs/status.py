@@ -13,12 +13,13 @@ from ...playbook_command import PlaybookCommand
 from ...printable import printable
 from ...stores.record import FlatRecord
 from ..checks.node_checks import DOWN
-from ..course import NEW, RENAME, REVERSE
+from ..course import NEW
 from ..grouping import group_by_text
 from ..next_command import CONFIRMED_DOWN, NUMBER, Next
 from ..node_state import DOWN as IS_DOWN, IN_PART, NOT_SERVING, availability, states_of
 from ..nodes import EMBEDDED_MODES
 from ..service_plan import FleetPlan, ServicePlan, service_plans
+from ..service_state import Arrival, Handover, ServiceState
 from ..ways_out import ABORT
 from .conditions import (
     RESTARTING,
@@ -270,21 +271,30 @@ def _comes_from_a_lost_timelock(service: ServicePlan) -> bool:
     return service.resuming and bool((service.record or {}).get("highest_issued"))
 
 
+_STATE_NAMES = {
+    ServiceState.MIGRATING: "unfinished",
+    ServiceState.HANDING_OVER: "unfinished",
+    ServiceState.JOINING: "unfinished",
+    ServiceState.ROLLING_BACK: _ROLLING_BACK,
+    ServiceState.RENAMING: "being renamed",
+    ServiceState.NEEDS_REPAIR: "by hand",
+}
+"""The states that only an alarm outranks, as the status names them."""
+
+
 def _state(service: ServicePlan, wrong: list, codes: list) -> str:
+    state = service.state
     if wrong:
         return "wrong"
-    if service.resuming:
-        direction = (service.record or {}).get("direction")
-        return {REVERSE: _ROLLING_BACK, RENAME: "being renamed"}.get(direction, "unfinished")
-    if service.repair:
-        return "by hand"
-    if service.migrated and not codes:
+    if state in _STATE_NAMES:
+        return _STATE_NAMES[state]
+    if service.arrival is Arrival.COMPLETE and not codes:
         return "migrated"
     if service.todo == NEW:
         return "new"
-    if service.store == ACTIVE and set(service.modes.values()) <= set(EMBEDDED_MODES):
+    if state is ServiceState.EMBEDDED:
         return "embedded"
-    return "invalidated" if service.store == INVALIDATED else "unclear"
+    return "unclear" if service.handover is Handover.NONE else "invalidated"
 
 
 def _way_out(service: ServicePlan, wrong: list) -> dict:

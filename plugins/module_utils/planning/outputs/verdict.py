@@ -14,28 +14,12 @@ from ...playbook_command import PlaybookCommand
 from ...printable import limit_to, printable
 from ...refusal import Refusal
 from ..confirmation import describe_confirmed
-from ..course import (
-    GO_BACK,
-    LEFT_ALONE,
-    MIGRATE,
-    MIGRATED,
-    MOVES,
-    NEW,
-    NEW_LIST,
-    NOTHING,
-    REFUSED,
-    REHEARSE,
-    REHEARSED,
-    RENAME,
-    RENAMED,
-    REVERSE,
-    REVERSED,
-    START,
-    WAS_PUT_BACK,
-)
+from ..course import GO_BACK, LEFT_ALONE, MIGRATE, MIGRATED, MOVES, NEW, NOTHING, REFUSED, REVERSED
 from ..next_command import MIGRATE_ALL
 from ..node_state import UNKNOWN, availability, states_of
+from ..procedure import CHECK_MODE_OUTCOMES, OUTCOMES, ROLLBACK
 from ..service_plan import PlanResult, RunPlan, ServicePlan, service_plans
+from ..service_state import Arrival, ServiceState
 from ..ways_out import ABORT
 from .conditions import describe_service, summarize
 from .downtime import downtime
@@ -46,32 +30,12 @@ from .steadiness import check_stayed_up, seconds_watched
 
 NOT_BEGUN = "not begun"
 FAILED = "failed"
-WOULD_MIGRATE = "would migrate"
-WOULD_REVERSE = "would go back"
-WOULD_RENAME = "would be renamed"
 LEFT_OUT = "left out"
-
-LISTED = "given the list"
-STARTED = "started"
 
 AFTER_THE_STEPS = ("steady", "verdict")
 """Where a service can fail although all steps of its procedure were done."""
 
-DONE = {
-    REVERSE: REVERSED,
-    RENAME: RENAMED,
-    NEW_LIST: LISTED,
-    REHEARSE: REHEARSED,
-    GO_BACK: WAS_PUT_BACK,
-    START: STARTED,
-}
-_WOULD = {
-    REVERSE: WOULD_REVERSE, RENAME: WOULD_RENAME, NEW_LIST: "would get the list", REHEARSE: "would be rehearsed",
-    GO_BACK: "would be put back", START: "would be started",
-}  # fmt: skip
-TO_BE = {**DONE, REVERSE: "rolled back"}
-"""The word for a service that has gone its way, except for a migration."""
-_GOOD = (MIGRATED, WOULD_MIGRATE, *DONE.values(), *_WOULD.values(), LEFT_OUT, LEFT_ALONE, NEW)
+_GOOD = (*OUTCOMES, *CHECK_MODE_OUTCOMES, LEFT_OUT, LEFT_ALONE, NEW)
 
 
 def recorded_results(service: ServicePlan, facts: Mapping) -> dict:
@@ -95,7 +59,7 @@ def outcome(service: ServicePlan, voice: dict) -> str:
     if service.todo not in MOVES:
         return service.todo
     if _has_ended_well(voice) and "timelock_first_attempt" not in voice:
-        return DONE.get(service.todo, MIGRATED)
+        return service.procedure.outcome
     return FAILED if {"timelock_failure", "timelock_lock", "timelock_first_attempt"} & set(voice) else NOT_BEGUN
 
 
@@ -142,7 +106,7 @@ def verdict(
         end = _end(service, voices[name], times.get(name, {}))
         end["expected_seconds"] = plan.get("expected", {}).get("outage_seconds", {}).get(name)
         if check_mode and end["outcome"] == NOT_BEGUN:
-            end["outcome"] = _WOULD.get(service.todo, WOULD_MIGRATE)
+            end["outcome"] = service.procedure.check_mode_outcome
         if name in plan["left_out"]:
             end["outcome"] = LEFT_OUT
         if reading and name in reading:
@@ -183,7 +147,7 @@ def _migrates(command: str | None) -> bool:
 
 def _done(service: ServicePlan) -> tuple:
     """The outcome of a service that this run has moved; none if the plan does not move it."""
-    return (DONE.get(service.todo, MIGRATED),) if service.todo in MOVES else ()
+    return (service.procedure.outcome,) if service.todo in MOVES else ()
 
 
 def _confirmed(service: ServicePlan, voice: dict, end: dict, now: ServicePlan | None) -> dict:
@@ -210,8 +174,11 @@ def _elsewhere(service: ServicePlan, now: ServicePlan, was_moved: bool) -> Refus
     status = status_of(now)
     if status["alarming"] or now.store is None:
         return Refusal.of(status["first"])
-    on_timelock = service.store != ACTIVE if service.todo == GO_BACK else service.todo not in (REVERSE, REHEARSE)
-    is_there = now.migrated and now.namespace == _namespace(service) if on_timelock else _is_embedded(now)
+    on_timelock = service.store != ACTIVE if service.todo == GO_BACK else not service.procedure.ends_embedded
+    if on_timelock:
+        is_there = now.arrival is Arrival.COMPLETE and now.namespace == _namespace(service)
+    else:
+        is_there = now.state in (ServiceState.EMBEDDED, ServiceState.LEFT_HELD)
     if is_there or not was_moved or None in now.modes.values():
         return None
     found = f"The store is {now.store}, and the nodes' configurations are: {status['configuration']}."
@@ -221,10 +188,6 @@ def _elsewhere(service: ServicePlan, now: ServicePlan, was_moved: bool) -> Refus
 def _namespace(service: ServicePlan) -> str | None:
     """The namespace that the service is to have. A rename that is put back stays with the one that it was leaving."""
     return service.renamed_from if service.todo == GO_BACK and service.renamed_from else service.namespace
-
-
-def _is_embedded(now: ServicePlan) -> bool:
-    return now.store == ACTIVE and now.embedded == now.nodes and not now.resuming
 
 
 def _as_read(now: ServicePlan | None) -> dict:
@@ -266,7 +229,7 @@ def _failed(
     plan: RunPlan, service: ServicePlan, end: dict, voice: dict, now: ServicePlan | None, playbook: str
 ) -> Failed:
     """What the last screen says of a service that has not gone its way."""
-    goal, refusals = TO_BE.get(service.todo, MIGRATED), [*service.refusals, *plan["refusals"]]
+    goal, refusals = service.procedure.participle, [*service.refusals, *plan["refusals"]]
     has_arrived = (end["failure"] or {}).get("step") in AFTER_THE_STEPS
     if end["outcome"] == REFUSED:
         more = f" All {len(refusals)} reasons are in the report." if len(refusals) > 1 else ""
@@ -389,7 +352,7 @@ _NOT_OPENED = "timelock_reverse_opens_store does not open it afterwards: see 'A 
 def _lines(service: ServicePlan, end: dict, now: ServicePlan | None, command_for: CommandFor) -> list:
     name, lines = service.service, []
     state = availability(states_of(now)) if now and service.todo != NEW else None
-    words = [f"{name}: {'would roll back' if end['outcome'] == WOULD_REVERSE else end['outcome']}"]
+    words = [f"{name}: {'would roll back' if end['outcome'] == ROLLBACK.check_mode_outcome else end['outcome']}"]
     if end["outcome"] == LEFT_OUT:
         words[0] += f" ({', '.join(end['refused_for'])})"
     if state and (end["outcome"] == FAILED or state != "up"):

@@ -27,6 +27,7 @@ from ..checks import (
 from ..course import LEFT_ALONE, MIGRATE, NOTHING, Course
 from ..facts import Service
 from ..nodes import EMBEDDED_MODES, TIMELOCK
+from ..service_state import MISPLACED
 from ..sessions import visibility as session_visibility
 
 CHECKS = (
@@ -70,7 +71,7 @@ def course(service: Service) -> Course:
         todo=_todo(service),
         stop=tuple(_to_stop(service)),
         watched=tuple(node.name for node in service.read if node.mode in EMBEDDED_MODES),
-        changes_store=not service.done,
+        changes_store=not service.has_arrived,
         held=unfinished or bool(service.request.accept_identity) or service.invalidated or "refusal" in service.store,
         down=service.invalidated or service.record.client_may_migrate,
     )
@@ -78,8 +79,8 @@ def course(service: Service) -> Course:
 
 def _todo(service: Service) -> str:
     if service.request.repair:
-        return MIGRATE if manual_migration.needed_repair(service) else LEFT_ALONE
-    return NOTHING if service.done and not service.is_joined else MIGRATE
+        return MIGRATE if service.needed_repair else LEFT_ALONE
+    return NOTHING if service.has_arrived and not service.is_joined else MIGRATE
 
 
 def _to_stop(service: Service) -> list[str]:
@@ -88,8 +89,8 @@ def _to_stop(service: Service) -> list[str]:
     While the backup is misplaced, nodes cannot be on TimeLock, and may be trying to start. A node whose automated
     migration has not happened is not on TimeLock either, nor is one that has not come to serve.
     """
-    misplaced = service.store.get("code") == manual_migration.MISPLACED
-    if misplaced or (service.record.client_may_migrate and service.state == ACTIVE):
+    misplaced = service.store.get("code") == MISPLACED
+    if misplaced or (service.record.client_may_migrate and service.store_state == ACTIVE):
         return service.names
     again = first_start.nodes_to_restart(service)
     return [node.name for node in service.read if node.mode != TIMELOCK or node.name in again]

@@ -27,17 +27,17 @@ _EMPTY = ("bound-absent", "bound-unreadable")
 def course(service: Service) -> Course:
     """A run does nothing with a new service."""
     common = replace(migrate.course(service), stop=(), changes_store=False)
-    if service.request.repair or service.done:
+    if service.request.repair or service.has_arrived:
         return common
     return replace(common, todo=NOTHING if service.all_on_timelock else NEW)
 
 
 def check_never_used(service: Service, _course: Course) -> Findings:
     """A refusal if the store or a running node shows that the service is not new."""
-    if service.state is None:
+    if service.store_state is None:
         return []
     other_procedure = check_no_other_procedure(service)
-    if other_procedure or service.done:
+    if other_procedure or service.has_arrived:
         return store_checks.check_store_usable(service, _course)
     speaks = _data(service)
     if speaks:

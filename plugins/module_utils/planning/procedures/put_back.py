@@ -37,12 +37,12 @@ def check_as_begun(service: Service, planned: Course) -> Findings:
 
 def check_can_go_back(service: Service, _course: Course) -> list[Refusal]:
     """A refusal where the store alone does not show that the nodes may start as they were."""
-    direction, name = service.request.direction, service.name
+    procedure, name = service.request.procedure, service.name
     is_switched = any(node.own_mode == TIMELOCK for node in service.read)
-    if direction == MIGRATE and (service.record.client_may_migrate or is_switched):
+    if procedure.starts_embedded and (service.record.client_may_migrate or is_switched):
         found = f"The store of {name} is active, but a node was given its file for TimeLock, and may have used it."
         return [Refusal("reverse-not-migrated", found, "Finish the migration. It can be rolled back then.")]
-    if direction == RENAME and not has_served(service):
+    if procedure.enters_new_namespace and not has_served(service):
         found = f"No node of {name} is known to have served with the namespace that its rename began with."
         return [Refusal("rename-unfinished", found, "Finish the rename.")]
     return []

@@ -46,7 +46,7 @@ def _is_beyond(service: Service) -> bool:
     all_stopped = record.unfinished and record.rehearsal != ROLLING
     if service.request.rehearsal == ROLLING and all_stopped:
         return True
-    return service.state != ACTIVE or bool(service.on_timelock) or record.client_may_migrate
+    return service.store_state != ACTIVE or bool(service.on_timelock) or record.client_may_migrate
 
 
 def note_left_alone(_service: Service, planned: Course) -> list[Finding]:

@@ -22,6 +22,8 @@ from ..checks import (
 from ..course import NOTHING, RENAME, Course
 from ..facts import Service
 from ..nodes import TIMELOCK
+from ..service_plan import ServicePlan
+from ..service_state import ServiceState
 from ..sessions import visibility as session_visibility
 from ..sides import is_open
 
@@ -40,7 +42,7 @@ def wrong_request(target: str | None, playing: list) -> Refusal | None:
 
 def former(service: Service) -> str | None:
     """The namespace that the service leaves; None where it has left it."""
-    if service.record.began == RENAME:
+    if service.state is ServiceState.RENAMING:
         return service.renaming_to if service.is_to_be_renamed_back else service.record.document.get("renamed_from")
     return next((node.namespace for node in service.read if node.namespace != service.request.rename_to), None)
 
@@ -59,6 +61,16 @@ def course(service: Service) -> Course:
     )
 
 
+def complete_plan(plan: ServicePlan, service: Service) -> ServicePlan:
+    """Return the ``plan`` with the fields that only a rename has."""
+    goes_on_back = bool(service.renaming_to and service.record.document.get("renames_back"))
+    return plan._replace(
+        namespace=service.request.rename_to,
+        renamed_from=former(service),
+        renames_back=service.is_to_be_renamed_back != goes_on_back,
+    )
+
+
 def _serving_renamed(service: Service) -> list[str]:
     """The nodes that go on serving with the new namespace, if no node can have been on the old one since its proof."""
     renamed = [node for node in service.read if node.name in service.renamed and node.mode == TIMELOCK]
@@ -68,7 +80,7 @@ def _serving_renamed(service: Service) -> list[str]:
 
 def configurations(service: Service, course: Course) -> list:
     """Refusals if the nodes' configurations disagree. During a rename they may differ in the namespace."""
-    if service.record.began != RENAME:
+    if service.state is not ServiceState.RENAMING:
         return configuration_checks.check_nodes_agree(service, course)
     found, leaving = configuration_checks.differences(service.read, _OF_A_NAMESPACE), former(service)
     target = service.request.rename_to
@@ -84,22 +96,22 @@ def configurations(service: Service, course: Course) -> list:
 
 def timestamp_source(service: Service, _course: Course) -> list:
     """A refusal unless every node is on TimeLock. A held node is judged by its kept file."""
-    if service.state is None or (service.invalidated and not service.embedded):
+    if service.store_state is None or (service.invalidated and not service.embedded):
         return []
-    found = f"The store of {service.name} is {service.state}"
+    found = f"The store of {service.name} is {service.store_state}"
     found += f", and {', '.join(service.embedded)} not configured for TimeLock." if service.embedded else "."
     return [Refusal("rename-not-migrated", found, _way_on(service))]
 
 
 def _way_on(service: Service) -> str | None:
     """Advice on resuming an unfinished rename. No other playbook accepts the service until the rename ends."""
-    if service.record.began != RENAME:
+    if service.state is not ServiceState.RENAMING:
         return None
     ways = []
     if service.embedded:
         file = f"the file for TimeLock again, with the namespace {former(service)}"
         ways.append(f"Give {', '.join(service.embedded)} {file}, and do not start it.")
-    if service.state == ACTIVE:
+    if service.store_state == ACTIVE:
         ways.append(_INVALIDATE_IT_AGAIN)
     elif not service.invalidated:
         ways.append("Fix the store, as its own refusal says.")
@@ -114,7 +126,7 @@ _INVALIDATE_IT_AGAIN = (
 
 def new_namespace(service: Service, course: Course) -> list:
     """Refusals for a new namespace that is somebody else's, and a TimeLock that cannot tell about the old one."""
-    if service.state is None:
+    if service.store_state is None:
         return list(service.timelock.refusals)
     target, namespaces = service.request.rename_to, service.request.namespaces
     found: list = list(service.timelock.refusals)

@@ -28,9 +28,11 @@ from ..checks import (
 )
 from ..checks.numbers import issued
 from ..checks.timelock_checks import highest_known
-from ..course import MIGRATE, NOTHING, REVERSE, REVERSED, Course
+from ..course import NOTHING, REVERSE, REVERSED, Course
 from ..facts import Service
 from ..nodes import HELD, TIMELOCK
+from ..service_plan import ServicePlan
+from ..service_state import ServiceState
 from ..sessions import visibility as session_visibility
 from ..sides import sides_now
 from ..starts import EMBEDDED
@@ -51,7 +53,7 @@ def course(service: Service) -> Course:
     Until then all nodes are stopped: a configured node may have been started, and must be proved gone again. This also
     applies if the bound has to be raised before any node starts.
     """
-    going_on, running = service.record.began == REVERSE, any(node.running for node in service.nodes)
+    going_on, running = service.state is ServiceState.ROLLING_BACK, any(node.running for node in service.nodes)
     all_stop = not service.live or (going_on and not running)
     held = [node.name for node in service.nodes if going_on and node.mode == HELD]
     resuming, lost = service.record.unfinished, service.request.timelock_is_lost
@@ -109,7 +111,7 @@ def check_one_timestamp_service(service: Service, course: Course) -> list[Refusa
 def is_back(service: Service) -> bool:
     """Whether an earlier run has taken the service back, and it still uses embedded timestamps."""
     ended = service.record.outcome == REVERSED and not service.record.unfinished
-    return ended and service.state == ACTIVE and not service.on_timelock
+    return ended and service.store_state == ACTIVE and not service.on_timelock
 
 
 def _on_record(service: Service) -> str | None:
@@ -117,7 +119,7 @@ def _on_record(service: Service) -> str | None:
 
     It is valid only if no node is configured for TimeLock, since such a node could have got higher timestamps.
     """
-    embedded = service.record.began == REVERSE and len(service.embedded) == len(service.nodes)
+    embedded = service.state is ServiceState.ROLLING_BACK and len(service.embedded) == len(service.nodes)
     return service.record.document.get("highest_issued") if embedded else None
 
 
@@ -139,29 +141,40 @@ def highest_issued(service: Service) -> str | None:
     return named if named != "" else proved_highest(service) or _on_record(service) or named
 
 
+def complete_plan(plan: ServicePlan, service: Service, present: Service) -> ServicePlan:
+    """Return the ``plan`` with the fields that only a rollback has. ``present`` lacks the absent nodes."""
+    return plan._replace(
+        # This is the number that the checks have accepted, and they see only the nodes that are present.
+        highest_issued=highest_issued(present),
+        highest_proved=proved_highest(service) is not None,
+        # The nodes elect a leader, and any of them may be the one that does not start.
+        start_first=service.names,
+    )
+
+
 def without_timelock(service: Service) -> Service:
     """The service as an automatic rollback takes it: without TimeLock, if that fails and no node was on it."""
     timelock = service.timelock
     refusals = [*timelock.refusals, timelock.asked(service.namespace)]
     is_away = any(isinstance(one, Refusal) and one.code in AWAY for one in refusals)
     is_away = is_away or service.namespace not in timelock.namespaces
-    if service.request.direction != REVERSE or not is_away or highest_known(service) is None:
+    if not service.request.procedure.reactivates_bound or not is_away or highest_known(service) is None:
         return service
     return replace(service, request=replace(service.request, highest_issued=""))
 
 
 def timestamp_source(service: Service, course: Course) -> list:
     """Refusals where the service is not on TimeLock, or some of its nodes are not."""
-    if service.state is None:
+    if service.store_state is None:
         return []
-    going_on = service.record.began == REVERSE
+    going_on = service.state is ServiceState.ROLLING_BACK
     if service.invalidated:
         return _old_configuration(service, course) + _logins_that_would_stay(service, course)
     if service.live and service.on_timelock:
         return [timestamp_source_checks.refuse_live_bound(service, None if going_on else _AS_STATUS_SAYS)]
-    if service.state == ACTIVE and service.whole and not (is_back(service) or going_on):
+    if service.store_state == ACTIVE and service.whole and not (is_back(service) or going_on):
         found = f"The store of {service.name} is active, and no node is on TimeLock."
-        do = _GIVE_UP if service.record.began == MIGRATE else None
+        do = _GIVE_UP if service.state.is_migrating else None
         return [Refusal("reverse-not-migrated", found, do)]
     return []
 
@@ -206,16 +219,16 @@ def _logins_that_would_stay(service: Service, course: Course) -> list[Refusal]:
 def timelock(service: Service, course: Course) -> list:
     """Refusals if TimeLock's last issued timestamp cannot be determined."""
     if service.request.timelock_is_lost:
-        return _lost(service) if service.state is not None and _asks_timelock(service) else []
-    if service.state is None or _asks_timelock(service):
+        return _lost(service) if service.store_state is not None and _asks_timelock(service) else []
+    if service.store_state is None or _asks_timelock(service):
         unusable = timelock_checks.check_timelock_answers(service, course)
-        return unusable or (_can_tell(service) if service.state is not None else [])
+        return unusable or (_can_tell(service) if service.store_state is not None else [])
     return []
 
 
 def _asks_timelock(service: Service) -> bool:
     """Whether TimeLock's timestamps matter. They do not for a service that never left its store."""
-    return service.state != ACTIVE or service.record.began == REVERSE
+    return service.store_state != ACTIVE or service.state is ServiceState.ROLLING_BACK
 
 
 def _can_tell(service: Service) -> list:
@@ -232,7 +245,7 @@ def _can_tell(service: Service) -> list:
     if namespace not in service.timelock.namespaces:
         found = f"TimeLock has no namespace {namespace}, so it cannot tell the last timestamp that it issued there."
         return [Refusal("reverse-timelock-lost", found)]
-    named = service.record.document.get("highest_issued") if service.record.began == REVERSE else None
+    named = service.record.document.get("highest_issued") if service.state is ServiceState.ROLLING_BACK else None
     fresh = service.fresh_timestamp
     if (
         named

@@ -45,13 +45,13 @@ def check_configurations(service: Service, _course: Course) -> list[Refusal]:
 
 def check_on_timelock(service: Service, _course: Course) -> list[Refusal]:
     """A refusal unless the service and all its nodes are on TimeLock, and no run of another playbook is unfinished."""
-    if service.state is None or not service.whole:
+    if service.store_state is None or not service.whole:
         return []
     if service.record.unfinished:
         found = f"A run of another playbook began with the service {service.name}, and did not end."
         return [Refusal("rename-not-migrated", found, "Finish that run first, or give it up.")]
     if service.embedded or not (service.invalidated or service.never_had_a_table):
-        found = f"The service {service.name} is not on TimeLock: its store is {service.state}"
+        found = f"The service {service.name} is not on TimeLock: its store is {service.store_state}"
         found += f", and {', '.join(service.embedded)} not configured for it." if service.embedded else "."
         return [Refusal("rename-not-migrated", found, _MIGRATE)]
     return []

@@ -13,9 +13,10 @@ from ...stores.clients.messages import AWAIT_THE_LOCK, advice, describe_lock_hol
 from ...stores.clients.poolers import without_spare_poolers
 from ...stores.clients.sessions import STORE
 from ...stores.session_names import LockHolder, Session, SessionName, describe_sessions
-from ..course import MIGRATE, MOVES, RENAME, REVERSE, Course
+from ..course import MOVES, Course
 from ..facts import Service
 from ..nodes import Node
+from ..procedure import get_procedure
 from ..service_plan import InTheWay
 from ..store_look import will_be_fenced
 from .route import application_of, connections, end_of, is_newer, local_ends_of, not_among
@@ -110,7 +111,7 @@ def note_ignored_sessions(service: Service, course: Course) -> list[Finding]:
 def _goes_down(service: Service, course: Course) -> bool:
     """Whether the run will stop a node that runs, of a service on PostgreSQL."""
     running = [node for node in service.nodes if node.running and node.name in course.stop]
-    stops = course.todo in (MIGRATE, REVERSE, RENAME) and bool(running)
+    stops = get_procedure(course.todo).changes_source and bool(running)
     return stops and service.whole and "sessions" in service.store and is_postgres(service)
 
 
@@ -155,14 +156,15 @@ def _may_be_of(node: Node, session: Session, service: Service) -> bool:
 
 def _locks(service: Service, course: Course) -> list[LockHolder]:
     """The locks of others on the timestamp table, where the run changes that table. Ignored sessions count too."""
-    locks = service.store.get("server", {}).get("locks", []) if course.todo != RENAME else []
+    is_untouched = get_procedure(course.todo).enters_new_namespace
+    locks = [] if is_untouched else service.store.get("server", {}).get("locks", [])
     theirs = named_like_nodes(locks, _names(service))
     return [one for one in locks if one not in theirs and not _is_fenced(service, one)]
 
 
 def _is_fenced(service: Service, session: SessionName) -> bool:
     store = service.store
-    return will_be_fenced(store, service.request.direction) and session["user"] == store["fence"]["old"]
+    return will_be_fenced(store, service.request.procedure) and session["user"] == store["fence"]["old"]
 
 
 def _may_be_ended(service: Service, session: Session | LockHolder) -> bool:

@@ -35,9 +35,9 @@ from ...stores.clients.poolers import (
 )
 from ...stores.clients.sessions import SeenSessions, behind, listed
 from ...stores.session_names import Session, SessionName
-from ..course import MIGRATE
 from ..nodes import Node
 from ..on_record import OnRecord
+from ..procedure import Procedure
 from ..store_look import StoreLook, asks_for_fence, will_be_fenced
 from .pods import sockets_of_pods, with_sockets
 
@@ -60,13 +60,13 @@ _NO_POOLER_SEEN = "The unfinished run left the clients behind a pooler to its fe
 
 
 class Asked(NamedTuple):
-    """The run's ``direction``, whether TimeLock ``is_lost``, the collection's ``kvs``, and the ``local`` nodes.
+    """The run's ``procedure``, whether TimeLock ``is_lost``, the collection's ``kvs``, and the ``local`` nodes.
 
     These run where the collection's connections begin, so their loopback network is the collection's too. ``console``
     is as pgbouncer.read_console.
     """
 
-    direction: str
+    procedure: Procedure
     is_lost: bool
     kvs: Kvs
     local: Sequence[str]
@@ -124,7 +124,7 @@ def _found(
     if relayed:
         return {"shown": names}
     fence = (store.get("record") or {}).get("fence")
-    if fence and asked.direction != MIGRATE and not asked.is_lost and _are_pooled(store, hidden, asked):
+    if fence and not asked.procedure.may_fence and not asked.is_lost and _are_pooled(store, hidden, asked):
         return {**store, **_fenced(store, fence["new"], asked), "shown": names}
     failed = [f"{probe['host']} could not be looked at: {probe['failed']}." for probe in probes if probe["failed"]]
     return {"astray": bool(shown), "closed": closed, "view": {**store["view"], "unseen": failed}}
@@ -277,7 +277,7 @@ def _is_left_to_the_fence(store: StoreLook, hidden: Sequence[Node], asked: Asked
     and is shut out behind the pooler as anywhere. No pod can try a login: there the old one must have a session.
     """
     trials = [node.facts.get("login_tried") for node in hidden if not node.workload]
-    wanted = will_be_fenced(store, asked.direction)
+    wanted = will_be_fenced(store, asked.procedure)
     if wanted and len(trials) < len(hidden):
         wanted = any(one["user"] == store["fence"]["old"] for one in store["sessions"])
     return wanted and all(one and (one.get("sessions") or one.get("denied")) for one in trials)

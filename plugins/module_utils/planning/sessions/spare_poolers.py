@@ -94,7 +94,7 @@ class SparePoolers:
 
         The view gets the ``unasked`` ones. ``unanswered`` is the Refusal of one that gives no list.
         """
-        if "server" not in self._store or will_be_fenced(self._store, self._asked.direction):
+        if "server" not in self._store or will_be_fenced(self._store, self._asked.procedure):
             return {}
         self._keep()
         for host, port in hosts_of({"hosts": [one.strip() for one in named], "port": _USUAL_PORT}):
@@ -235,7 +235,7 @@ def _console_of(probe: HostProbe, ports: Sequence[int]) -> str | None:
 
 def note_spare_poolers(service: Service, course: Course) -> list[Finding]:
     """Notes on the spare poolers that are asked, and on those that nobody asks."""
-    is_fenced = will_be_fenced(service.store, service.request.direction)
+    is_fenced = will_be_fenced(service.store, service.request.procedure)
     if "server" not in service.store or is_fenced or not course.stop or course.todo not in MOVES:
         return []
     view = service.store["view"]
@@ -244,7 +244,7 @@ def note_spare_poolers(service: Service, course: Course) -> list[Finding]:
     asked += spare.get("consoles", [])
     found = [note(f"its clients are also looked for at the pooler {abbreviate_names(asked)}")] if asked else []
     if unasked:
-        fence = ", or put up a fence (atlasdb_kvs_new_login)" if service.request.direction == MIGRATE else ""
+        fence = ", or put up a fence (atlasdb_kvs_new_login)" if service.request.procedure.may_fence else ""
         found.append(
             note_unchecked(
                 f"whether a forgotten node idles behind the pooler at {abbreviate_names(unasked)}"

@@ -19,7 +19,7 @@ from ...stores.clients.poolers import GROUP, is_loopback, ports_of, without_spar
 from ...stores.clients.sessions import HOSTS, NODES, STORE, View, strangers
 from ...stores.interface import IDLE_SESSIONS
 from ...stores.session_names import Session, describe_sessions
-from ..course import MIGRATE, MOVES, Course
+from ..course import MOVES, Course
 from ..facts import Findings, Service
 from ..nodes import Node
 from ..plan_file import KeptPlan, kept_service
@@ -118,7 +118,7 @@ def check_sessions_visible(service: Service, course: Course) -> Findings:
         return []
     hiding = check_no_node_is_ignored(service) if course.stop and course.todo in MOVES else None
     # Away from TimeLock, a namespace that stays idle shows that no client is left, whatever the store hides.
-    hard = [hiding] if hiding and service.request.direction == MIGRATE else []
+    hard = [hiding] if hiding and service.request.procedure.starts_embedded else []
     unprovable = _unprovable(service, course) if not hiding else [] if hard else [hiding]
     notes = (_behind, note_other_sessions, note_ignored_sessions, spare_poolers.note_spare_poolers)
     found = [*hard, *map(service.request.unless_accepted, unprovable), *_strange(service, course)]
@@ -137,7 +137,7 @@ def _behind(service: Service, course: Course) -> list[Finding]:
         return [note(f"behind a pooler: its clients are looked for in its list at {', '.join(pooler['consoles'])}")]
     if pooler["ports"]:
         return [note(f"behind a pooler: its clients are looked for on {', '.join(pooler['ports'])}")]
-    if service.request.direction == MIGRATE:
+    if service.request.procedure.may_fence:
         return [note("behind a pooler: its clients are not looked for, since the fence shuts them all out")]
     return [
         note(
@@ -184,7 +184,7 @@ def _probe_there(service: Service) -> str:
         return _LOOK_THERE
     if unanswered:
         do = unanswered.do if unanswered.code == "kvs-denied" else _ASK_THE_SPARE
-        return f"{do} {_OR_A_FENCE}" if service.request.direction == MIGRATE else do
+        return f"{do} {_OR_A_FENCE}" if service.request.procedure.may_fence else do
     return _LOOK_AT_POOLERS if ports_of(pooler) else "Make that as it was when the unfinished run began."
 
 
@@ -208,7 +208,7 @@ def _not_shown(service: Service, hidden: list[str]) -> Refusal:
     closed = service.store.get("closed")
     if closed:
         found, do = f"{found} {closed.found}", f"{closed.do} Or {do[0].lower()}{do[1:]}"
-    may_fence = service.request.direction == MIGRATE and not service.store.get("fence")
+    may_fence = service.request.procedure.may_fence and not service.store.get("fence")
     return Refusal("probe-blind", found, f"{do} {_OR_A_FENCE}" if may_fence else do)
 
 
@@ -216,7 +216,7 @@ def _pods_not_shown(service: Service, who: str, kind: str) -> Refusal:
     if kind != NODES:
         return Refusal("probe-blind", f"The store does not show a session of each pod of {who}.", _SHOW_PODS[kind])
     found = f"Nothing can prove that no client of {who} is left: Cassandra lists none, and nobody sees a pod's sockets."
-    may_fence = service.request.direction == MIGRATE
+    may_fence = service.request.procedure.may_fence
     return Refusal("proof-missing", found, f"{_NAME_CASSANDRA} {_OR_FENCE_PODS if may_fence else _OR_GO_WITHOUT}")
 
 
@@ -322,7 +322,7 @@ def _not_identified(service: Service) -> list[str]:
     the counter shows whether other clients use it.
     """
     weighed = service.record.unfinished and service.invalidated
-    return [] if weighed or service.request.direction != MIGRATE else list(service.request.unidentified)
+    return [] if weighed or not service.request.procedure.starts_embedded else list(service.request.unidentified)
 
 
 def _connected_unidentified(service: Service) -> list[str]:

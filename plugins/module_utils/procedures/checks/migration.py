@@ -18,6 +18,7 @@ from ...planning.checks.client_migration import require_done, require_told, said
 from ...planning.checks.numbers import behind, contradiction, of_left_namespace
 from ...planning.course import GO_BACK, REFUSED
 from ...planning.service_plan import ServicePlan
+from ...planning.service_state import MISPLACED
 from ...planning.store_look import StoreLook, never_held_a_bound
 from ...proofs import age
 from ...refusal import CODES, FailedStart, Refusal
@@ -40,7 +41,7 @@ def require_planned(plan: ServicePlan) -> None:
 
 def number_of(store: Result, repairing: str | None = None) -> int:
     """The bound or backup of a store that is usable or being repaired. Raises a Refusal for any other state."""
-    if store.get("code") and not (repairing and store["code"] == manual_migration.MISPLACED):
+    if store.get("code") and not (repairing and store["code"] == MISPLACED):
         raise Refusal(store["code"], store["reason"])
     return int(store["bound"] if store["state"] == ACTIVE else store["backup"])
 

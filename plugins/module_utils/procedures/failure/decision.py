@@ -13,11 +13,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ...bound import ACTIVE, INVALIDATED
-from ...planning.checks.manual_migration import MISPLACED
-from ...planning.course import MIGRATE, NEW_LIST, RENAME
 from ...planning.nodes import HELD
+from ...planning.procedure import MIGRATION, Procedure, get_procedure
 from ...planning.procedures.rollback import AWAY
 from ...planning.service_plan import ServicePlan
+from ...planning.service_state import MISPLACED, ServiceState, classify_unfinished
 from ...planning.starts import Standing, Starts, decide_starts
 from ...run.operation import Result
 from ...stores.record import Document, record_in
@@ -58,14 +58,14 @@ _BEFORE_ANY_NODE = (
 
 def choose_recovery(inputs: StepInput, store: Result, raised: Result) -> Decision:
     """Return what to do with the failed service. Only a migration has a ``store``, and a bound that it ``raised``."""
-    direction, lock = inputs.context.direction, inputs.lock
-    if direction == MIGRATE:
+    procedure, lock = inputs.context.procedure, inputs.lock
+    if procedure.starts_embedded:
         state = decide_by_store(inputs.plan, lock, store, inputs.bound.store, inputs.online)
-    elif direction == NEW_LIST:
+    elif procedure.keeps_namespace:
         # The nodes that an unfinished run of another procedure holds are not this run's to start.
         state = RESTORE if lock.succeeded and not lock.document.get("unfinished") else UNTOUCHED
     else:
-        state = decide_by_step(inputs.plan, lock, inputs.failure.step, direction)
+        state = decide_by_step(inputs.plan, lock, inputs.failure.step, procedure)
     if state == RESTORE and not _allow_the_origin(inputs, out_of_hand(inputs)):
         state = MAY_BE_ELSEWHERE
     return Decision(
@@ -87,16 +87,16 @@ def decide_by_store(
         return UNTOUCHED
     if store.get("failed"):
         return UNKNOWN
-    if store["state"] == ACTIVE and not store["code"]:
-        if number_of(store) < _highest_read(plan, expected):
-            return IS_OLDER
-        # A node that was started to migrate itself may do so at any moment.
-        if record_in(store).get("own_migration"):
-            return MAY_MIGRATE_ITSELF
-        return IS_ACTIVE_AGAIN if _may_be_on_timelock(plan, starts) else RESTORE
-    if store["state"] == INVALIDATED and not store["code"]:
+    if store["code"] or store["state"] not in (ACTIVE, INVALIDATED):
+        return NEEDS_REPAIR if store["code"] == MISPLACED else UNKNOWN
+    if classify_unfinished(MIGRATION, store["state"]) is not ServiceState.MIGRATING:
         return FORWARD_ONLY
-    return NEEDS_REPAIR if store["code"] == MISPLACED else UNKNOWN
+    if number_of(store) < _highest_read(plan, expected):
+        return IS_OLDER
+    # A node that was started to migrate itself may do so at any moment.
+    if record_in(store).get("own_migration"):
+        return MAY_MIGRATE_ITSELF
+    return IS_ACTIVE_AGAIN if _may_be_on_timelock(plan, starts) else RESTORE
 
 
 def _highest_read(plan: ServicePlan, expected: Result) -> int:
@@ -112,7 +112,7 @@ def _may_be_on_timelock(plan: ServicePlan, starts: Sequence[Result]) -> bool:
     return any(start and not start.get("skipped") for start in starts) or was_on_timelock(plan)
 
 
-def decide_by_step(plan: ServicePlan | None, lock: Lock, step: str, direction: str) -> str:
+def decide_by_step(plan: ServicePlan | None, lock: Lock, step: str, procedure: Procedure) -> str:
     """A rollback or a rename that has failed in ``step`` is restored only if no node was configured yet.
 
     A node that had its old configuration before any run began does not count as configured.
@@ -128,8 +128,9 @@ def decide_by_step(plan: ServicePlan | None, lock: Lock, step: str, direction: s
         if untouched and not (overtaken or stranded):
             return RESTORE
     # Another unfinished run may have taken a different direction.
-    began = lock.document.get("direction", MIGRATE) if lock.document.get("unfinished") else MIGRATE
-    return HALF_RENAMED if (direction if began == MIGRATE else began) == RENAME else HALF_ROLLED_BACK
+    began = get_procedure(lock.document.get("direction") if lock.document.get("unfinished") else None)
+    state = classify_unfinished(began if began.leaves_namespace else procedure)
+    return HALF_RENAMED if state is ServiceState.RENAMING else HALF_ROLLED_BACK
 
 
 def _may_be_overtaken(plan: ServicePlan, document: Document) -> bool:
@@ -153,7 +154,7 @@ def starts_at_origin(inputs: StepInput) -> Starts:
         if node in plan.absent:
             nodes[node] = Standing(sides[node], fault=plan.nodes_left_out[node]["found"])
         # For a service on TimeLock, a node that had its embedded file before the run would start on an invalid store.
-        elif context.direction not in (MIGRATE, NEW_LIST) and node in (plan.embedded or ()):
+        elif context.procedure.leaves_namespace and node in (plan.embedded or ()):
             is_held = plan.modes[node] == HELD or (stop and stop.get("code") != "hook-failed")
             nodes[node] = Standing(fault=f"The file that {node} had is not for TimeLock." if is_held else None)
     return decide_starts(context.origin, nodes)
@@ -173,7 +174,8 @@ def _rolls_back(inputs: StepInput) -> bool:
     Either nodes were tried there until none was left to try, or TimeLock went away before that.
     """
     context, failure, plan = inputs.context, inputs.failure, inputs.plan
-    if not context.reverse_on_failure or (plan.renames_back if context.direction == RENAME else plan.has_served):
+    is_final = plan.renames_back if context.procedure.enters_new_namespace else plan.has_served
+    if not context.reverse_on_failure or is_final:
         return False
     starts = {node: start for node, start in inputs.by_node(inputs.online).items() if was_told(start)}
     if not _allow_the_origin(inputs, [*plan.absent, *(node for node in starts if starts[node].get("unreachable"))]):
@@ -181,7 +183,7 @@ def _rolls_back(inputs: StepInput) -> bool:
     if failure.step not in FIRST_STARTS:
         return failure.step == "read_back" and failure.code in AWAY
     # Only a rename that has given a node the new namespace can be undone.
-    if context.direction == RENAME and not any("started" in start for start in starts.values()):
+    if context.procedure.enters_new_namespace and not any("started" in start for start in starts.values()):
         return False
     failed = [start.get("failed") and not start.get("serves_in_part") for start in starts.values()]
     # If no node has failed with it, the code means that the namespace does not move.

@@ -13,7 +13,7 @@ from ...bound import ACTIVE
 from ...operations.timestamp_info import timestamp_info
 from ...operations.timestamp_restore import timestamp_restore
 from ...planning.checks.second_service import has_moved_since_stop, refuse_second_service
-from ...planning.course import MIGRATE, NEW_LIST, WAS_LEFT_HELD, WAS_PUT_BACK
+from ...planning.course import WAS_LEFT_HELD, WAS_PUT_BACK
 from ...planning.node_state import DOWN, states_of
 from ...planning.nodes import HELD
 from ...planning.starts import UNKNOWN
@@ -45,7 +45,7 @@ def decide(caller: Coordinator, inputs: StepInput) -> Decision:
     """Decide whether a failed service is restored, rolled back or stays held. A migration's store is read for that."""
     store: Result = {}
     raised: Result = {}
-    if inputs.context.direction == MIGRATE and inputs.lock.succeeded:
+    if inputs.context.procedure.starts_embedded and inputs.lock.succeeded:
         try:
             store = timestamp_info(caller, kvs=inputs.context.kvs)
             is_one_fenced = store["state"] == ACTIVE and record_in(store).get("fenced_service")
@@ -89,7 +89,7 @@ def _raise_bound(caller: Coordinator, inputs: StepInput) -> Result:
 def allow_restore(caller: Coordinator, inputs: StepInput) -> Decision:
     """Record that the nodes may live where they were. If the record says otherwise and stays so, they stay held."""
     context, decision = inputs.context, inputs.decision
-    if decision.way != RESTORE or context.direction == NEW_LIST:
+    if decision.way != RESTORE or context.procedure.keeps_namespace:
         return decision
     try:
         update_record(caller, context, sides_to_record(inputs, decision.nodes, context.origin))
@@ -107,7 +107,7 @@ def record_recovery(caller: Coordinator, inputs: StepInput) -> Recovery:
     left = messages.describe_left(state, context.nodes, inputs.offline, _put_back_results(inputs))
     left.turns_back, left.nodes_down = decision.turns_back, _nodes_down(inputs, state)
     try:
-        if context.direction == NEW_LIST:
+        if context.procedure.keeps_namespace:
             if inputs.plan.absent and state == RESTORE:
                 left.words = f"no node that served was stopped, since {', '.join(inputs.plan.absent)} is missing"
                 left.words_if_serving = None
@@ -116,7 +116,7 @@ def record_recovery(caller: Coordinator, inputs: StepInput) -> Recovery:
         elif state == HALF_RENAMED and not decision.turns_back and _all_are_switched(inputs):
             left.words = f"every node has the namespace {context.namespace}"
             record_end(caller, inputs, inputs.read_back)
-        elif decision.way in _RECORDED or (context.direction != MIGRATE and decision.way != UNTOUCHED):
+        elif decision.way in _RECORDED or (not context.procedure.starts_embedded and decision.way != UNTOUCHED):
             changes: Document = {"unfinished": not left.as_it_was, "outcome": left.words}
             changes["outcome_kind"] = WAS_PUT_BACK if state == RESTORE else WAS_LEFT_HELD
             changes["outcome_kind_of"] = left.words

@@ -35,7 +35,7 @@
     timelock_first_attempt: >-
       {{ {'timelock_failure': timelock_failure, 'timelock_bound': timelock_bound}
          if timelock_is_coordinator else none }}
-    timelock_steps: "{{ ('rename back' if timelock_renaming else 'turn back') | atlasdb.timelock.handover_steps }}"
+    timelock_steps: "{{ timelock_undoing.name | atlasdb.timelock.handover_steps }}"
     timelock_has_failed: false
   when: timelock_may_roll_back and timelock_needs_rollback
 

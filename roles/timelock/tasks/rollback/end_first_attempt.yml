@@ -34,7 +34,7 @@
     timelock_is_rolling_back: true
     timelock_settings: >-
       {{ timelock_settings
-         | combine({} if timelock_renaming else {'direction': 'reverse', 'playbook': 'reverse.yml'}) }}
+         | combine({'direction': timelock_undoing.direction, 'playbook': timelock_undoing.playbook}) }}
   # With -v every result would be printed again.
   no_log: true
   when: timelock_can_continue

@@ -13,7 +13,7 @@
         atlasdb_timelock_block: "{{ timelock_client_block }}"
         atlasdb_reverse: "{{ timelock_reversing }}"
         atlasdb_rename_to: "{{ timelock_new_namespace }}"
-        atlasdb_new_list: "{{ timelock_request.direction == 'new list' }}"
+        atlasdb_new_list: "{{ (timelock_request.direction | atlasdb.timelock.get_procedure).keeps_namespace }}"
         atlasdb_tries_timelock: "{{ timelock_planned_procedure != 'put back' }}"
 
     - name: Look at the hosts of its store again

@@ -18,7 +18,7 @@
     tasks_from: put_back.yml
     rolespec_validate: false
   vars:
-    atlasdb_reverse: "{{ timelock_context.direction != 'migrate' }}"
+    atlasdb_reverse: "{{ not (timelock_context.direction | atlasdb.timelock.get_procedure).starts_embedded }}"
     atlasdb_run: "{{ timelock_context.run }}"
     # Whether the run began to stop this node while it was up, successfully or not.
     atlasdb_has_left: >-

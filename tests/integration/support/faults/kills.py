@@ -16,7 +16,8 @@ from types import MappingProxyType
 from typing import NamedTuple
 
 import yaml
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import PROCEDURES, TASKS, steps_for_role
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.procedure import PROCEDURES
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import TASKS, steps_for_role
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import EFFECTS
 
 from lab import playbooks
@@ -67,7 +68,11 @@ class Effect(NamedTuple):
 
 
 TITLE = "{{ timelock_title }}"
-TITLES = {step: title.partition(" ")[2] for way in PROCEDURES for step, title in steps_for_role(way)["titles"].items()}
+TITLES = {
+    step: title.partition(" ")[2]
+    for procedure in PROCEDURES
+    for step, title in steps_for_role(procedure.name)["titles"].items()
+}
 EITHER = re.compile(r"\{\{ '([\w/]+)' if .* else '([\w/]+)' \}\}\.yml")
 
 
@@ -106,7 +111,7 @@ def _each(tasks: list[dict], folder: Path):
 def tasks_of(step: str):
     """The tasks of a step, as the files of the ways bring them in."""
     folder = ROLES / "timelock/tasks"
-    entries = (entry for way in PROCEDURES for entry in _read(folder / f"{steps_for_role(way)['files'][0]}.yml"))
+    entries = (entry for procedure in PROCEDURES for entry in _read(folder / f"{procedure.task_file}.yml"))
     own = (entry for entry in entries if entry.get("vars", {}).get("timelock_step") == step)
     # steps/rolling/restore_list.yml is left out: it has the tasks of the step prepare and of a node's turn.
     files = ["failure/recover.yml"] if step == PUT_BACK else map(_file_of, own)

@@ -11,11 +11,17 @@ from pathlib import Path
 
 import pytest
 import yaml
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.procedure import (
+    PROCEDURES,
+    RESTORATION,
+    get_procedure,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import table as steps
 from ansible_collections.atlasdb.timelock.tests.tools import number_steps
 
 ROOT = Path(__file__).parents[5]
 TASKS = ROOT / "roles/timelock/tasks"
+NAMES = [procedure.name for procedure in PROCEDURES]
 
 
 def test_a_run_is_known_by_its_plan_and_a_clients_own_migration_by_the_step_that_it_came_to():
@@ -78,7 +84,7 @@ SAFE_ORDER = {
     "new list": "prepare node_by_node list_report",
     "rehearse": "prepare stop read try_hold start_as_before rehearsal_report",
     "rolling": "prepare node_by_node rehearsal_report",
-    steps.GO_BACK: "prepare quiet_stop go_back back_report",
+    RESTORATION.name: "prepare quiet_stop go_back back_report",
 }
 
 
@@ -90,7 +96,7 @@ def as_included(entry):
     return {**include, "ansible.builtin.include_tasks": entry["vars"]["timelock_step_file"]}
 
 
-@pytest.mark.parametrize("way", steps.PROCEDURES)
+@pytest.mark.parametrize("way", NAMES)
 def test_a_procedure_takes_its_steps_in_the_safe_order_and_ends_by_putting_back_what_has_failed(way):
     taken = [step for step, _parts in groupby(entry["vars"]["timelock_step"] for entry in entries(way))]
     assert taken == [*SAFE_ORDER[way].split(), steps.PUT_BACK]
@@ -98,7 +104,7 @@ def test_a_procedure_takes_its_steps_in_the_safe_order_and_ends_by_putting_back_
     assert set(taken) <= set(steps.STEPS)
 
 
-@pytest.mark.parametrize("way", steps.PROCEDURES)
+@pytest.mark.parametrize("way", NAMES)
 def test_the_titles_of_a_procedure_count_its_steps(way):
     numbers = [title.split()[0] for title in steps.steps_for_role(way)["titles"].values()]
     assert numbers == [f"({number}/{len(numbers)})" for number in range(1, len(numbers) + 1)]
@@ -114,16 +120,16 @@ def test_the_tool_numbers_a_new_step_and_the_titles_that_a_page_quotes():
     assert number_steps.number_quotes("2/2 Start, 2/2 nodes", numbered) == "3/3 Start, 2/2 nodes"
 
 
-@pytest.mark.parametrize("way", steps.PROCEDURES)
+@pytest.mark.parametrize("way", NAMES)
 def test_a_run_rolls_back_by_itself_only_after_the_last_step_of_a_migration_or_rename(way):
     """A step that followed would take the results of the rollback for its own."""
-    own = tasks(f"{steps.PROCEDURES[way]}.yml")
+    own = tasks(f"{get_procedure(way).task_file}.yml")
     allowing = [at for at, task in enumerate(own) if task.get("vars", {}).get("timelock_may_roll_back")]
     last_step = max(at for at, task in enumerate(own) if task["name"].startswith("("))
     assert allowing == ([last_step + 1] if way in ("migrate", "automated", "rename") else [])
 
 
-@pytest.mark.parametrize("way", steps.PROCEDURES)
+@pytest.mark.parametrize("way", NAMES)
 def test_every_step_is_skipped_after_a_failure_and_notes_its_own_by_one_rescue(way):
     for entry in entries(way):
         if entry["vars"]["timelock_step"] != steps.PUT_BACK:
@@ -136,7 +142,7 @@ def test_every_step_is_skipped_after_a_failure_and_notes_its_own_by_one_rescue(w
             assert ("{{ timelock_title }}" in [task["name"] for task in step["block"]]) == bool(imported)
 
 
-@pytest.mark.parametrize("way", steps.PROCEDURES)
+@pytest.mark.parametrize("way", NAMES)
 def test_only_a_step_that_has_no_task_for_a_node_is_included_for_the_coordinator_alone(way):
     """The include is run once, and never the step: Ansible would fail every node with it."""
     for entry in (as_included(entry) for entry in entries(way) if "timelock_step_file" in entry["vars"]):

@@ -17,6 +17,7 @@ from ansible.template import Templar
 from ansible.vars.hostvars import HostVars
 from ansible.vars.manager import VariableManager
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.inventory import disputed_nodes
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.procedure import MIGRATION
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.service_names import NAME, named_nodes
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.task_variables import TaskVariables
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.variable_places import VariablePlaces
@@ -50,7 +51,7 @@ def refused(tmp_path):
         nodes = [{"name": host, "service": seen[host].get(NAME, ""), "look": look} for host in hosts]
         stores = {service: {"record": {"nodes": names}} for service, names in (moved or {}).items()}
         read.named = named_nodes(nodes, places, seen, Templar(loader))
-        disputes = disputed_nodes(read.named, stores, "migrate")
+        disputes = disputed_nodes(read.named, stores, MIGRATION)
         return {service: one.found for service, one in disputes.items() if one.refuses}
 
     return read

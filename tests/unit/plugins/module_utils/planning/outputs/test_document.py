@@ -19,6 +19,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.
     STATUS,
     document,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.procedure import OUTCOMES
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 PAGE = Path(__file__).parents[6] / "docs/json.md"
@@ -59,7 +60,7 @@ def _values(key):
 
 def test_every_word_for_what_is_to_be_done_and_for_how_it_ended_is_explained():
     assert _values("todo") == {*course.MOVES, course.NOTHING, course.NEW, course.LEFT_ALONE, course.REFUSED}
-    ends = {verdict.MIGRATED, *verdict.DONE.values(), verdict.FAILED, verdict.NOT_BEGUN, verdict.LEFT_OUT}
+    ends = {*OUTCOMES, verdict.FAILED, verdict.NOT_BEGUN, verdict.LEFT_OUT}
     assert _values("outcome") == ends | {course.NEW, course.LEFT_ALONE, course.REFUSED}
 
 

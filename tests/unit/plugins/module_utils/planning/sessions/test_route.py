@@ -11,6 +11,7 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.procedure import get_procedure
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.sessions.route import (
     Asked,
     follow_nodes_to_store,
@@ -85,7 +86,7 @@ def plan(
     members, sessions, *looks, ignore=(), server=None, store=None, console=unreachable, named=(), others=(), **settings
 ):
     read = {**fleets.store(**(store or {})), **sessions_of(Postgres(sessions, server or {}), list(ignore), [])}
-    asked = Asked(settings.get("direction", "migrate"), False, KVS, [], console)
+    asked = Asked(get_procedure(settings.get("direction", "migrate")), False, KVS, [], console)
     own = [Node.of(one) for one in members]
     read.update(follow_nodes_to_store(read, own, looks, asked))
     fleet = Fleet([*own, *map(Node.of, others)], looks, settings.get("kept"))
